@@ -3,13 +3,15 @@
 //! SeaweedFS checks signatures, and moto plays Glacier, versioning and Object Lock. Every node gets an endpoint on this
 //! machine and credentials, so that none asks a cloud's metadata service.
 
+use std::io::{Read, Write};
+use std::net::{Shutdown, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use serde_json::{Value, json};
-use vigil_tests::{NodeOptions, NodeProcess, run};
+use vigil_tests::{Cluster, NodeOptions, NodeProcess, Site, run};
 
 use crate::{Daemon, clients, free_port, python, succeed};
 
@@ -41,7 +43,7 @@ impl Server {
         let port = free_port();
         let daemon = command(&port.to_string()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
         let daemon = Daemon(daemon.expect("the server can be run"));
-        wait("the server listens", || std::net::TcpStream::connect(("127.0.0.1", port)).is_ok());
+        wait("the server listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
         Server { endpoint: format!("{scheme}://127.0.0.1:{port}"), _daemon: daemon }
     }
 
@@ -316,21 +318,95 @@ fn recovery_from_the_key_goes_on_around_an_object_in_glacier() {
     wait("it is listed too", || node.count("*") == (EVENTS, String::new()));
 }
 
-#[test]
-fn old_events_move_to_azure() {
-    const KEY: &str = "YSBrZXkgZm9yIHRlc3Rz";
+const AZURE_KEY: &str = "YSBrZXkgZm9yIHRlc3Rz";
+const AZURE: [(&str, &str); 2] = [("AZURE_STORAGE_ACCOUNT_NAME", "vigil"), ("AZURE_STORAGE_ACCOUNT_KEY", AZURE_KEY)];
+
+/// Starts Azurite with the container `logs`.
+fn azurite() -> Server {
     let mut server = Server::start("http", |port| {
         let mut command = Command::new(clients().join("azurite/node_modules/.bin/azurite-blob"));
         command.args(["--blobHost", "127.0.0.1", "--blobPort", port, "--inMemoryPersistence", "--disableTelemetry"]);
-        command.env("AZURITE_ACCOUNTS", format!("vigil:{KEY}"));
+        command.env("AZURITE_ACCOUNTS", format!("vigil:{AZURE_KEY}"));
         command
     });
     server.endpoint.push_str("/vigil");
     let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/programs/azure.cjs");
-    succeed(Command::new("node").arg(program).args([&server.endpoint, "vigil", KEY, "logs"]), "azure.cjs");
+    succeed(Command::new("node").arg(program).args([&server.endpoint, "vigil", AZURE_KEY, "logs"]), "azure.cjs");
+    server
+}
+
+/// Azurite has no soft delete. Returns the endpoint of a relay to it that answers deletions as such an account does.
+fn with_soft_delete(azurite: &Server) -> String {
+    let address = azurite.endpoint.trim_start_matches("http://").trim_end_matches("/vigil").to_owned();
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let endpoint = format!("http://{}/vigil", listener.local_addr().expect("it is bound"));
+    std::thread::spawn(move || {
+        for node in listener.incoming().flatten() {
+            let Ok(server) = TcpStream::connect(&address) else { return };
+            let [to_node, to_server] = [&node, &server].map(|stream| stream.try_clone().expect("a socket"));
+            std::thread::spawn(move || relay(node, to_server));
+            std::thread::spawn(move || relay(server, to_node));
+        }
+    });
+    endpoint
+}
+
+fn relay(mut from: TcpStream, mut to: TcpStream) {
+    // Both have the same length, so the length of the response stays right.
+    const PERMANENT: &[u8] = b"x-ms-delete-type-permanent: true";
+    const SOFT: &[u8] = b"x-ms-delete-type-permanent:false";
+    let mut buffer = vec![0; 1 << 16];
+    while let Ok(length @ 1..) = from.read(&mut buffer) {
+        if let Some(at) = buffer[..length].windows(PERMANENT.len()).position(|bytes| bytes == PERMANENT) {
+            buffer[at..at + SOFT.len()].copy_from_slice(SOFT);
+        }
+        if to.write_all(&buffer[..length]).is_err() {
+            break;
+        }
+    }
+    let _ = to.shutdown(Shutdown::Both);
+}
+
+#[test]
+fn old_events_move_to_azure() {
+    let server = azurite();
     let place = place();
-    let variables = [("AZURE_STORAGE_ACCOUNT_NAME", "vigil"), ("AZURE_STORAGE_ACCOUNT_KEY", KEY)];
-    server.node(place.path(), "az://logs/of/vigil", AT_ONCE, &variables).check_all_operations();
+    server.node(place.path(), "az://logs/of/vigil", AT_ONCE, &AZURE).check_all_operations();
+}
+
+/// `section` is `archive` or `lake`, and `upload` returns once the events are there.
+fn check_soft_delete(section: &str, more: &str, upload: impl Fn(&Site)) {
+    let server = azurite();
+    let endpoint = with_soft_delete(&server);
+    let settings = |confirmed: bool| {
+        format!("{section}: {{to: 'az://logs/a', endpoint: '{endpoint}', old_versions_expire: {confirmed}, {more}}}")
+    };
+    let mut cluster = Cluster::with_settings(&[("site-a", "")]);
+    let site = &mut cluster.sites[0];
+    AZURE.iter().for_each(|(name, value)| site.set(name, value));
+    site.restart_with_settings(&settings(false));
+    site.client().ingest(r#"{"time": "2025-01-02T00:00:00Z", "user": "zoe"}"#);
+    upload(site);
+
+    assert_eq!(site.post("/v1/privacy/erase", r#"{"where": "user:=zoe", "reason": "asked for"}"#).0, 200);
+    let erasure =
+        |site: &Site| site.client().get("/v1/privacy/erasures", &[]).expect("reachable").json()["erasures"][0].take();
+    site.wait_for("the obstacle is named", erasure, |erasure| {
+        assert_ne!(erasure["state"], "done");
+        erasure.to_string().contains(&format!("{section}.old_versions_expire"))
+    });
+    site.restart_with_settings(&settings(true));
+    site.wait_for("it is done", erasure, |erasure| erasure["state"] == "done");
+}
+
+#[test]
+fn soft_delete_on_azure_keeps_an_erasure_in_cold_storage_open() {
+    check_soft_delete("archive", AT_ONCE, |site| site.wait_equal(0, |site| site.records_here("logs")));
+}
+
+#[test]
+fn soft_delete_on_azure_keeps_an_erasure_in_the_lake_open() {
+    check_soft_delete("lake", "classes: [logs]", |site| site.wait_equal(200, |site| site.post("/v1/lake/flush", "").0));
 }
 
 /// Google's XML API has the requests of S3, with a bearer token. So moto can answer them.

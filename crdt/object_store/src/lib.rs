@@ -12,6 +12,7 @@ mod limits;
 mod location;
 mod profile;
 mod s3;
+mod soft_delete;
 mod transport;
 
 use std::error::Error;
@@ -30,6 +31,7 @@ use limits::time_limit;
 use location::Versioning;
 pub use location::{BUCKET_SCHEMES, InvalidLocation, S3, StoreLocation};
 pub use profile::ProfileError;
+use soft_delete::DeletionWatch;
 pub use transport::{Delivery, HttpTransport, HttpTransportError};
 use transport::{ExpectedBytes, Frozen};
 
@@ -75,13 +77,21 @@ pub struct Objects {
     /// The root directory, if the objects are files.
     directory: Option<PathBuf>,
     versioning: Versioning,
+    /// Only for Azure, whose soft delete is independent of versioning.
+    deletions: Option<Arc<DeletionWatch>>,
 }
 
 impl Objects {
     /// Opens a location without making any request. `carrier` is not used for a directory.
-    pub fn open(place: &StoreLocation, carrier: Arc<dyn HttpTransport>) -> Result<Objects, ObjectsError> {
+    pub fn open(place: &StoreLocation, mut carrier: Arc<dyn HttpTransport>) -> Result<Objects, ObjectsError> {
+        let mut deletions = None;
+        if place.is_azure() {
+            let watch = Arc::new(DeletionWatch::new(carrier));
+            carrier = watch.clone();
+            deletions = Some(watch);
+        }
         let (store, prefix) = place.open(carrier)?;
-        Ok(Objects { store, prefix, directory: place.directory(), versioning: place.versioning() })
+        Ok(Objects { store, prefix, directory: place.directory(), versioning: place.versioning(), deletions })
     }
 
     /// Whether the location is marked as cold storage. With `is_new`, a missing marker is written.
@@ -120,11 +130,14 @@ impl Objects {
         let written = in_time(self.store.put(&self.at(name), PutPayload::from_static(text))).await?;
         // While versioning is suspended, S3 calls each new version `null`.
         let version = written.and_then(|written| written.version);
-        let is_versioned = version.is_some_and(|version| !matches!(&*version, "" | "null"));
-        if is_versioned {
-            self.put(reminder, b"This bucket has had versioning.\n".to_vec()).await?;
+        let mut keeps_deleted = version.is_some_and(|version| !matches!(&*version, "" | "null"));
+        if !keeps_deleted && let Some(deletions) = &self.deletions {
+            keeps_deleted = deletions.finds_soft_delete(self, &format!("{name}-probe")).await?;
         }
-        Ok(is_versioned)
+        if keeps_deleted {
+            self.put(reminder, b"This bucket has had versioning or soft delete.\n".to_vec()).await?;
+        }
+        Ok(keeps_deleted)
     }
 
     /// Writes an object durably, replacing any with the same name.
@@ -357,7 +370,13 @@ mod tests {
             .with_secret_access_key("secret")
             .with_http_connector(transport::TransportAdapter { carrier: timeouts.clone(), authorities: None });
         let store = Arc::new(store.build().expect("it is complete"));
-        let objects = Objects { store, prefix: Path::default(), directory: None, versioning: Versioning::Revealed };
+        let objects = Objects {
+            store,
+            prefix: Path::default(),
+            directory: None,
+            versioning: Versioning::Revealed,
+            deletions: None,
+        };
         objects.put("large", vec![0; 8 << 20]).await.expect("accepted");
         objects.get("large", 256 << 20).await.expect("answered");
         objects.size("large").await.expect("answered");

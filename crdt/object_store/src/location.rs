@@ -95,6 +95,10 @@ impl StoreLocation {
         self.to.strip_prefix("file://").map(PathBuf::from)
     }
 
+    pub(crate) fn is_azure(&self) -> bool {
+        self.to.starts_with("az://")
+    }
+
     pub(crate) fn versioning(&self) -> Versioning {
         match self.to.split_once("://") {
             Some(("s3" | "az", _)) => Versioning::Revealed,

@@ -80,7 +80,7 @@ pub(crate) enum ColdStorageError {
     DamagedOnlyCopy { name: String },
     #[error(
         "the bucket of cold storage keeps old versions of objects, and so the erased events; let old versions expire by \
-         a rule of the bucket (on Google Cloud Storage, check soft delete too), and then set \
+         a rule of the bucket (on Azure and Google Cloud, check soft delete too), and then set \
          archive.old_versions_expire"
     )]
     KeepsVersions,

@@ -17,7 +17,7 @@ use crate::base::task::{blocking, flat};
 const TO_RESTORE_MAX: usize = 10_000;
 /// The warning about a versioned bucket.
 const KEEPS_VERSIONS: &str = "the bucket keeps old versions of objects, so erased and expired events stay in it; let \
-    old versions expire by a rule of the bucket (on Google Cloud Storage, check soft delete too), and then set \
+    old versions expire by a rule of the bucket (on Azure and Google Cloud, check soft delete too), and then set \
     archive.old_versions_expire";
 
 /// Cold storage counters and problems of this process.

@@ -33,7 +33,7 @@ pub(crate) enum LakeError {
     Foreign,
     #[error(
         "the bucket keeps old versions of files, and so the erased events; let old versions expire by a rule of the \
-         bucket (on Google Cloud Storage, check soft delete too), and then set lake.old_versions_expire; suspending \
+         bucket (on Azure and Google Cloud, check soft delete too), and then set lake.old_versions_expire; suspending \
          versioning does not delete them"
     )]
     KeepsVersions,
