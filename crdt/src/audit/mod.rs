@@ -7,6 +7,7 @@
 
 mod claim;
 mod flaw;
+mod holes;
 mod round;
 mod walk;
 
@@ -16,6 +17,7 @@ use self::flaw::examined;
 use crate::store::{LogStore, StoreError};
 
 pub use claim::Claim;
+pub use holes::UnrequestedHoles;
 pub use round::{AuditPosition, Checker, Report, Round, Serial};
 pub use walk::Walk;
 

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use serde_json::json;
 use vigil_backend::{WalkState, WalkStatus};
 use vigil_client::{Exit, Failure};
-use vigil_crdt::audit::Round;
+use vigil_crdt::audit::{Round, UnrequestedHoles};
 use vigil_crdt::{LogStore, StoreError};
 use vigil_crdt_rocksdb::{Options, RocksStore};
 use vigil_model::LogId;
@@ -54,18 +54,31 @@ pub(super) fn run(context: &Context, args: &VerifyArgs, dir: &Path) -> Result<Ex
     let walk = Offline { store: &store, only, file: &file, context }.walk(round)?;
     // A failure to read the tables must not hide the other results.
     let tables = if only.is_none() && walk.damaged == 0 { table_damage(context, &store) } else { Ok(None) };
+    // With damage, the requests themselves may be unreadable.
+    let holes = match walk.damaged {
+        0 => UnrequestedHoles::find(&store, only.as_ref()).map_err(failed)?,
+        _ => UnrequestedHoles::default(),
+    };
     let lost_end = write_ahead_damage(&store);
     let file_damage: Vec<_> = lost_end.iter().chain(tables.iter().flatten()).collect();
     // Finished: there is nothing to resume.
     let _ = std::fs::remove_file(&file);
     if context.style.json {
-        print_json(json!({ "verify": walk, "file_damage": file_damage }).to_string().as_bytes())?;
+        let result = json!({ "verify": walk, "file_damage": file_damage, "erased_without_request": holes.count });
+        print_json(result.to_string().as_bytes())?;
     }
     let exit = report(context, &walk, None)?;
+    if let Some(first) = holes.first {
+        let text = format!("events were erased without a request: {}, the first is {first}", holes.count);
+        print_stderr(&context.style.paint_error(Paint::Red, &text));
+    }
+    if exported.is_none() && !context.style.json {
+        context.style.note("not checked: whether the end of a log was cut off; that needs --checkpoint");
+    }
     let differs = exported.is_some_and(|exported| differs(context, &store, &exported));
     file_damage.iter().for_each(|text| print_stderr(&context.style.paint_error(Paint::Red, text)));
     // A damaged table alone loses no event, as after a repair, so it is only a warning.
-    if differs || lost_end.is_some() { Ok(Exit::Integrity) } else { tables.map(|_| exit) }
+    if differs || holes.count > 0 || lost_end.is_some() { Ok(Exit::Integrity) } else { tables.map(|_| exit) }
 }
 
 fn write_ahead_damage(store: &RocksStore) -> Option<String> {

@@ -19,6 +19,8 @@ use crate::output::{Paint, print_json, print_stderr, stdout};
 use crate::{Context, interrupt};
 
 const PATH: &str = "/v1/audit/verify";
+const NOT_CHECKED: &str = "not checked: whether the end of a log was cut off, or events were erased without a request; \
+    for that, verify a copy with --data-dir and --checkpoint";
 /// The pauses between polls of a verifying node.
 const POLLS: Backoff = Backoff::doubling(Duration::from_millis(20), Duration::from_millis(250));
 
@@ -70,7 +72,11 @@ fn ask(context: &Context, args: &VerifyArgs) -> Result<Exit, Failure> {
             if context.style.json {
                 print_json(&bytes)?;
             }
-            return report(context, &status.verify, Some(&status.open));
+            let exit = report(context, &status.verify, Some(&status.open))?;
+            if matches!(exit, Exit::Ok) && !context.style.json {
+                context.style.note(NOT_CHECKED);
+            }
+            return Ok(exit);
         }
         progress.at(&status.verify);
         std::thread::sleep(backoff.fail());
