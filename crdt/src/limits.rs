@@ -33,6 +33,8 @@ pub const GRANTED_SITES_MAX: usize = 1_024;
 pub const GRANTED_USERS_MAX: usize = 1_024;
 /// Events in one erasure control record; a larger request takes several records.
 pub const ERASE_IDS_MAX: usize = 4_096;
+/// Maximum number of places in one statement about what an erasure leaves.
+pub const ERASURE_PLACES_MAX: usize = 64;
 /// Bodies that contain the events of one erasure control record.
 pub const ERASE_BODIES_MAX: usize = 2_048;
 /// Bytes of a legal hold's filter, which is stored in the control log of every node.

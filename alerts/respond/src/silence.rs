@@ -165,6 +165,21 @@ impl Silences {
         self.known = self.known.split_off(&SilenceId(first));
     }
 
+    /// Forgets the content of erased records, and returns whether there was any. An erased end still ends its silence.
+    pub(crate) fn forget_erased(&mut self, is_erased: &impl Fn(&EventId) -> bool) -> bool {
+        let mut has_changed = false;
+        for known in self.known.values_mut() {
+            has_changed |= known.made.take_if(|(signature, _)| is_erased(&signature.record)).is_some();
+            let ends = known.end.iter_mut().map(|(_, signature)| signature).chain(&mut known.expired);
+            for signature in ends.filter(|signature| is_erased(&signature.record)) {
+                has_changed |= !signature.by.is_empty() || !signature.note.is_empty();
+                signature.by.clear();
+                signature.note.clear();
+            }
+        }
+        has_changed
+    }
+
     /// Iterates over the silences, oldest first.
     pub fn iter(&self) -> impl Iterator<Item = (SilenceId, &SilenceState)> {
         self.known.iter().map(|(id, known)| (*id, known))

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use vigil_model::{Class, EventId, Timestamp};
+use vigil_model::{Class, EventId, RequestId, Timestamp};
 use vigil_query::PermittedQuery;
 
 use crate::open_enum::open_enum;
@@ -155,6 +155,8 @@ pub struct ErasureOrder {
     pub late: Option<LateOrder>,
     /// What every member must search for, if `ids` may be incomplete.
     pub search: Option<LateOrder>,
+    /// What stays, for the receipt. It is stored forever, so it must not identify anyone.
+    pub mentions: Vec<String>,
 }
 
 /// A query that is repeated on other members, or while events may still arrive late.
@@ -189,6 +191,9 @@ pub struct ErasureStatus {
     pub late_until: Option<String>,
     /// Progress of each member.
     pub members: Vec<MemberErasure>,
+    /// The places that may still have the data although the request is done, such as backups and documents.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub remains: Vec<String>,
 }
 
 open_enum! {
@@ -253,6 +258,11 @@ pub trait ErasureBackend: Send + Sync {
     /// Requests a cluster-wide erasure. Resolves when the request is durable here and local queries no longer find the
     /// events. [`Self::erasures`] reports the progress of each member.
     fn erase(&self, order: ErasureOrder, by: Access) -> Boxed<'static, Result<ErasureStarted, ClusterFailure>>;
+
+    /// Adds [`ErasureOrder::mentions`] to the receipt of a request that has erased an account.
+    fn note_mentions(&self, _request: RequestId, _mentions: Vec<String>) -> Boxed<'static, Result<(), ClusterFailure>> {
+        Box::pin(async { Ok(()) })
+    }
 
     /// Whether this node has deleted events that the query covers, and that other members may not have deleted yet.
     fn has_deleted(&self, query: &LateOrder) -> bool;

@@ -19,7 +19,7 @@ use super::fold::{Control, Key, StoredRecord};
 use super::read::{Fields, ReadError, unpack};
 use super::validate::{at_most, front};
 use super::write::{kind, push_classes};
-use super::{ColdObject, ControlError, Op, Receipt, RecordPosition, Request};
+use super::{ColdObject, ControlError, ErasureRemains, Op, Receipt, RecordPosition, RemainsReport, Request};
 use crate::limits::{CONTROL_REASON_BYTES_MAX, TOKEN_FILTER_BYTES_MAX};
 use crate::shared_map::SharedMap;
 
@@ -50,6 +50,8 @@ pub enum CoverageStep {
         /// Events that a legal hold keeps in those objects.
         held: u64,
     },
+    /// Names what the erasure leaves.
+    Remains(RemainsReport),
 }
 
 /// What to search for.
@@ -111,6 +113,7 @@ struct Coverage {
     reports: BTreeSet<Key>,
     obstacles: BTreeMap<NodeId, ((Timestamp, Key), Vec<String>)>,
     cleaned: BTreeMap<NodeId, Cleaned>,
+    remains: ErasureRemains,
 }
 
 /// Of two cleanings, the one that knew more events wins, then the one that left fewer.
@@ -144,11 +147,12 @@ impl Coverages {
                 let cleaned = Cleaned { events: *events, held: std::cmp::Reverse(*held) };
                 keep_greatest(&mut coverage.cleaned, *member, cleaned);
             }
+            CoverageStep::Remains(report) => coverage.remains.add(key, record.at, report),
         }
     }
 }
 
-fn keep_greatest<T: Ord>(values: &mut BTreeMap<NodeId, T>, node: NodeId, value: T) {
+pub(super) fn keep_greatest<T: Ord>(values: &mut BTreeMap<NodeId, T>, node: NodeId, value: T) {
     if values.get(&node).is_none_or(|known| *known < value) {
         values.insert(node, value);
     }
@@ -277,6 +281,18 @@ impl Control {
         true
     }
 
+    /// Returns what the members have stated about the data that a request leaves.
+    pub fn erasure_remains(&self, request: &RequestId) -> Option<&ErasureRemains> {
+        self.coverage(request).map(|coverage| &coverage.remains)
+    }
+
+    /// Returns the requests whose late events no other member erases, because no search has spread their filter.
+    pub fn late_filters_only_on(&self, member: &NodeId, now: Timestamp) -> Vec<RequestId> {
+        let unshared = self.evidence().coverages.0.iter().filter(|(_, coverage)| coverage.search.is_none());
+        let current = unshared.filter(|(_, coverage)| coverage.remains.late_filter_of(member) > Some(now));
+        current.map(|(request, _)| *request).collect()
+    }
+
     /// Returns what last kept a member from finishing a request.
     pub fn obstacles(&self, request: &RequestId, member: &NodeId) -> &[String] {
         let reported = self.coverage(request).and_then(|coverage| coverage.obstacles.get(member));
@@ -333,6 +349,7 @@ impl CoverageStep {
                 obstacles.iter().try_for_each(|text| at_most("bytes of obstacle", text.len(), CONTROL_REASON_BYTES_MAX))
             }
             CoverageStep::Cleaned { events, held, .. } => check_erased([*events, *held, 0]),
+            CoverageStep::Remains(report) => report.check(),
         }
     }
 
@@ -344,6 +361,7 @@ impl CoverageStep {
             CoverageStep::Cleaned { member, .. } => {
                 format!("request {request}: erased from the cold storage of the removed member {member}")
             }
+            CoverageStep::Remains(report) => format!("request {request}: {}", report.message()),
         }
     }
 
@@ -373,6 +391,7 @@ impl CoverageStep {
                 fields.push("control.events", Value::Int(events.cast_signed()));
                 fields.push("control.held", Value::Int(held.cast_signed()));
             }
+            CoverageStep::Remains(report) => report.push(fields),
         }
     }
 }
@@ -407,7 +426,7 @@ pub(super) fn read_coverage(kind: &str, fields: &Fields<'_, '_>) -> Result<Op, R
             events: fields.count("control.events")?,
             held: fields.count("control.held")?,
         },
-        _ => return Err(ReadError::Unknown),
+        other => CoverageStep::Remains(RemainsReport::read(other, fields)?),
     };
     Ok(Op::Coverage { request: read_request(fields)?, step })
 }

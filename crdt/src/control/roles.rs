@@ -11,7 +11,7 @@ use super::read::{Fields, ReadError, read_positions, unpack};
 use super::resolve::counts;
 use super::validate::{at_most, check_name, ends};
 use super::write::{kind, pack_positions, push_classes};
-use super::{ControlError, CoverageStep, Extent, Op, RecordPosition};
+use super::{ControlError, CoverageStep, Extent, Op, RecordPosition, RemainsReport};
 use crate::limits::{GRANTED_SITES_MAX, GRANTED_USERS_MAX};
 use crate::shared_map::SharedMap;
 
@@ -98,6 +98,7 @@ impl Op {
                 changes.iter().all(|change| change.document == own)
             }
             Op::Coverage { step: CoverageStep::Unreached { .. }, .. } => true,
+            Op::Coverage { step: CoverageStep::Remains(RemainsReport::Files(_)), .. } => true,
             Op::Coverage { step: CoverageStep::Searched { extent, removed }, .. } => {
                 *extent != Some(Extent::Cluster) && removed.is_empty()
             }

@@ -4,7 +4,7 @@ use vigil_model::NodeId;
 
 use super::fold::Control;
 use super::resolve::counts;
-use super::{Op, write};
+use super::{CoverageStep, Op, RemainsReport, write};
 
 impl Control {
     /// Returns the changes by `author` that are held here but do not count, in the order of its logs.
@@ -31,6 +31,13 @@ impl Op {
 
     /// Whether the record only states where its author is or what it holds, and decides nothing.
     pub fn is_statement(&self) -> bool {
-        matches!(self, Op::Addresses { .. } | Op::Erased { .. } | Op::Checkpoint { .. } | Op::Witness { .. })
+        matches!(
+            self,
+            Op::Addresses { .. }
+                | Op::Erased { .. }
+                | Op::Checkpoint { .. }
+                | Op::Witness { .. }
+                | Op::Coverage { step: CoverageStep::Remains(RemainsReport::Files(_)), .. }
+        )
     }
 }

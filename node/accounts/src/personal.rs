@@ -147,6 +147,16 @@ pub fn current_events(documents: &DocumentsOfKind) -> impl Iterator<Item = Event
     topics(documents).filter_map(|topic| topic.location()).map(|location| location.event)
 }
 
+/// Returns the event that a change points to, if its owner is erased. The change need not be among `documents`.
+pub fn event_of_erased_owner(documents: &DocumentsOfKind, change: &Change) -> Option<EventId> {
+    let (owner, _) = change.document.split_once('.')?;
+    if !documents.contains_key(owner) {
+        return None;
+    }
+    let (event, ..) = serde_json::from_slice::<Text>(&change.bytes).ok()?.location?;
+    event.parse::<EventId>().ok().filter(|event| event.class == Class::Audit)
+}
+
 /// Returns the change that adds a version.
 pub fn point(owner: PersonId, topic: &str, order: Timestamp, location: Option<Location>) -> Change {
     let location = location.map(|at| (at.event.to_string(), at.key.to_hex(), at.salt.to_hex()));

@@ -110,3 +110,33 @@ fn the_values_that_a_removed_member_wrote_are_copied() {
     wait("there are copies", || ada.stored_values() > values);
     assert!(ada.sign_in("ada").is_some());
 }
+
+#[test]
+fn erasing_a_user_takes_the_values_that_a_removal_has_orphaned() {
+    let mut cluster = Cluster::start(3);
+    let ada = Caller::first_admin(cluster.sites[0].node());
+    let ben = ada.colleague(&json!({"name": "ben", "role": "reader"}));
+    wait("all know him", || cluster.sites.iter().all(|site| ben.at(site.node()).is_signed_in()));
+    cluster.sites[0].stop();
+    ada.at(cluster.sites[1].node()).ok("POST", "/v1/users/ben/profile", &json!({"full_name": "Ben Quirl"}));
+    let on_c = ada.at(cluster.sites[2].node());
+    wait("the third node has the value", || on_c.get("/v1/users/ben")["full_name"] == "Ben Quirl");
+    let newest = on_c.get("/v1/query?q=personal.ciphertext:*&class=audit&limit=1")["rows"][0]["_id"].clone();
+    cluster.sites[1].stop();
+    cluster.sites[2].stop();
+
+    // The first node has never seen that value.
+    cluster.sites[0].start();
+    let on_a = ada.at(cluster.sites[0].node());
+    on_a.ok("DELETE", "/v1/peers/site-b", &Value::Null);
+    on_a.ok("DELETE", "/v1/users/ben", &Value::Null);
+    cluster.sites[2].start();
+    let on_c = ada.at(cluster.sites[2].node());
+    wait("the third node has destroyed it", || {
+        let erasures = on_c.get("/v1/privacy/erasures");
+        let mut all = erasures["erasures"].as_array().expect("a list").iter();
+        all.any(|it| it["by"] == "site-c" && it["events"] == 1 && it["state"] == "done")
+    });
+    assert!(on_c.rows("audit").iter().all(|row| row["_id"] != newest));
+    assert!(on_c.sign_in("ada").is_some());
+}

@@ -174,6 +174,18 @@ impl Incidents {
         self.site_decisions.forget(oldest);
     }
 
+    /// Forgets the erased silences and decisions, and returns whether there were any. The records of notifications
+    /// stay, because without them the notifications would be sent again.
+    pub(crate) fn forget_erased(&mut self, is_erased: &impl Fn(&EventId) -> bool) -> bool {
+        let is_by_person = |kind: &ActionKind| kind.is_on_silence() || matches!(kind, ActionKind::Incident(..));
+        let by_people = self.actions.values().filter(|recorded| is_by_person(&recorded.action.kind));
+        let erased: Vec<ActionKey> = by_people.filter(|it| is_erased(&it.record)).map(|it| it.key()).collect();
+        erased.iter().for_each(|place| self.drop_action(*place));
+        let had_silences = self.silences.forget_erased(is_erased);
+        let had_site_decisions = self.site_decisions.forget_erased(is_erased);
+        !erased.is_empty() || had_silences || had_site_decisions
+    }
+
     fn drop_case(&mut self, id: &IncidentId) {
         let Some(case) = self.cases.remove(id) else { return };
         self.oldest.remove(&(case.last_sign(), *id));
@@ -181,7 +193,13 @@ impl Incidents {
     }
 
     fn drop_first_action(&mut self) {
-        let Some((place, recorded)) = self.actions.pop_first() else { return };
+        if let Some(first) = self.actions.keys().next().copied() {
+            self.drop_action(first);
+        }
+    }
+
+    fn drop_action(&mut self, place: ActionKey) {
+        let Some(recorded) = self.actions.remove(&place) else { return };
         for incident in recorded.action.incidents() {
             remove_from(&mut self.by_incident, &incident, &place);
         }

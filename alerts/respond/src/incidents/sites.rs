@@ -29,6 +29,17 @@ pub struct SiteIncidents {
 }
 
 impl SiteDecisions {
+    /// Returns whether any decision was erased.
+    pub(super) fn forget_erased(&mut self, is_erased: &impl Fn(&EventId) -> bool) -> bool {
+        let mut has_changed = false;
+        for decisions in self.0.values_mut() {
+            let before = decisions.len();
+            decisions.retain(|_, recorded| !is_erased(&recorded.record));
+            has_changed |= decisions.len() < before;
+        }
+        has_changed
+    }
+
     pub(super) fn forget(&mut self, oldest: Timestamp) {
         self.0.values_mut().for_each(|decisions| decisions.retain(|(_, (at, _)), _| *at >= oldest));
         self.0.retain(|_, decisions| !decisions.is_empty());

@@ -33,7 +33,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use vigil_assets::Inventory;
-use vigil_model::{ClusterId, IncidentId, NodeId, NoticeId, Timestamp, TopicId};
+use vigil_model::{ClusterId, EventId, IncidentId, NodeId, NoticeId, Timestamp, TopicId};
 use vigil_turns::Roster;
 
 pub use explanations::EXPLAINER;
@@ -229,6 +229,16 @@ impl Notifier {
         self.unsettled.extend(recorded.action.incidents());
         self.incidents.act_for_site(recorded);
         self.schedule_evaluation(now);
+    }
+
+    /// Forgets the silences and decisions whose records were erased, and returns whether there were any.
+    pub fn forget_erased(&mut self, is_erased: impl Fn(&EventId) -> bool, now: Timestamp) -> bool {
+        let has_changed = self.incidents.forget_erased(&is_erased);
+        if has_changed {
+            self.unsettle_all();
+            self.schedule_evaluation(now);
+        }
+        has_changed
     }
 
     /// If the clock was set back, the planned evaluation may be far away, and what seemed over may be open.

@@ -6,6 +6,7 @@ use serde_json::Value;
 use vigil_accounts::Person;
 use vigil_backend::{ClusterFailure, Collection, DocumentBackend, SilenceStatus, SoughtNames};
 use vigil_documents::{Kind, Storage, kinds};
+use vigil_model::RequestId;
 
 use crate::app::App;
 use crate::limits::ERASURE_SAMPLES_MAX;
@@ -17,14 +18,31 @@ pub(crate) struct Mentions {
     pub(crate) names: Vec<String>,
     /// The names that the erasure removes from the assets, as users and owners.
     pub(crate) erased: Vec<String>,
+    /// The ids of the silences that the erasure destroys.
+    pub(crate) erased_silences: Vec<String>,
+}
+
+/// A kind of place in which a name stays.
+pub(crate) struct Mention {
+    /// For the requester. It lists ids, which may contain the name.
+    pub(crate) warning: String,
+    /// For the receipt, which every member keeps forever. It has no ids.
+    pub(crate) summary: String,
+}
+
+impl Mention {
+    /// Returns the warnings and the summaries.
+    pub(crate) fn split(mentions: Vec<Mention>) -> (Vec<String>, Vec<String>) {
+        mentions.into_iter().map(|mention| (mention.warning, mention.summary)).unzip()
+    }
 }
 
 impl Mentions {
-    /// Returns a warning for each kind of place that has a name. Call it before the erasure, which destroys the
+    /// Returns each kind of place that has a name. Call it before the erasure, which destroys the
     /// person's aliases.
-    pub(crate) async fn warnings(&self, app: &App) -> Vec<String> {
+    pub(crate) async fn find(&self, app: &App) -> Vec<Mention> {
         let sought = SoughtNames::new(&self.names);
-        let mut warnings = Vec::new();
+        let mut mentions = Vec::new();
         if let Some(service) = app.backend.documents() {
             for &kind in kinds::ALL {
                 let how_long = match kind.storage {
@@ -32,46 +50,62 @@ impl Mentions {
                     Storage::ControlLog => "until they are edited, and in their history forever",
                     Storage::Personal => continue,
                 };
-                warnings.extend(self.warning(kind.name, how_long, ids_naming(&*service, kind, &sought).await));
+                mentions.extend(self.mention(kind.name, how_long, ids_naming(&*service, kind, &sought).await));
             }
         }
         if let Some(assets) = app.backend.assets() {
             let found = assets.mentions(self.names.clone(), self.erased.clone()).await;
-            warnings.extend(self.warning("assets", "until they are edited or deleted", found));
+            mentions.extend(self.mention("assets", "until they are edited or deleted", found));
         }
         if let Some(alerts) = app.backend.alerts() {
             let has_name = |silence: &SilenceStatus| {
-                silence.tests.iter().chain([&silence.comment]).any(|text| sought.occur_in(text))
+                !self.erased_silences.contains(&silence.id)
+                    && silence.tests.iter().chain([&silence.comment]).any(|text| sought.occur_in(text))
             };
             let silences = alerts.silences(Vec::new()).await;
             let found = silences.map(|all| all.into_iter().filter(has_name).map(|silence| silence.id).collect());
-            warnings.extend(self.warning(
-                "silences",
-                "until it is erased from the findings and the nodes restart",
-                found,
-            ));
+            mentions.extend(self.mention("silences", "until it is erased from the findings", found));
         }
-        warnings
+        mentions
     }
 
     /// A failed search is a warning too, since it must not stop an erasure.
-    fn warning(&self, plural: &str, how_long: &str, found: Result<Vec<String>, ClusterFailure>) -> Option<String> {
+    fn mention(&self, plural: &str, how_long: &str, found: Result<Vec<String>, ClusterFailure>) -> Option<Mention> {
         let subject = self.subject;
         match found {
             Ok(ids) if ids.is_empty() => None,
-            Ok(ids) => Some(format!("{subject} stays in these {plural} {how_long}: {}", first_of(&ids))),
-            Err(failure) => Some(format!("{subject} may stay in {plural}: {}", failure.message)),
+            Ok(ids) => Some(Mention {
+                warning: format!("{subject} stays in these {plural} {how_long}: {}", first_of(&ids)),
+                summary: format!("{plural} that had {subject} at the time of the request: {}", ids.len()),
+            }),
+            Err(failure) => Some(Mention {
+                warning: format!("{subject} may stay in {plural}: {}", failure.message),
+                summary: format!("{plural}, which could not be searched"),
+            }),
         }
     }
 }
 
-/// Returns the warnings about what erasing an account leaves.
-pub(crate) async fn warnings(app: &App, person: &Person) -> Vec<String> {
+/// Returns what erasing an account leaves.
+pub(crate) async fn of_account(app: &App, person: &Person, erased_silences: Vec<String>) -> Vec<Mention> {
     let Some(profile) = &person.profile else { return Vec::new() };
     let names = vec![profile.name.clone(), profile.email.clone(), profile.full_name.clone()];
-    let mut warnings = Mentions { subject: "the user's name", erased: names.clone(), names }.warnings(app).await;
-    warnings.extend(in_actions(app, &profile.name).await);
-    warnings
+    let mut mentions =
+        Mentions { subject: "the user's name", erased: names.clone(), names, erased_silences }.find(app).await;
+    if let Some(warning) = in_actions(app, &profile.name).await {
+        mentions.push(Mention { warning, summary: "plans of actions with the user's name".to_owned() });
+    }
+    mentions
+}
+
+/// Adds summaries to the receipts of these requests. A failure must not withhold the warnings from the requester,
+/// who cannot ask for them again.
+pub(crate) async fn add_to_receipts(app: &App, requests: &[String], summaries: &[String]) {
+    for request in requests.iter().filter_map(|id| RequestId::parse(id)) {
+        if let Err(failure) = app.backend.erasure().note_mentions(request, summaries.to_vec()).await {
+            tracing::warn!(%request, why = failure.message, "the receipt does not name what the erasure leaves");
+        }
+    }
 }
 
 /// Lists the first items, and counts the others.

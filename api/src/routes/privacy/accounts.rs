@@ -8,7 +8,7 @@ use vigil_query::Matcher;
 
 use super::search::Search;
 use crate::app::App;
-use crate::routes::documents::mentions;
+use crate::routes::documents::mentions::{self, Mention};
 
 /// Returns the accounts whose id, name or e-mail address appears literally in the filter. Only for administrators, and
 /// only without a time range or classes, since accounts have neither.
@@ -43,14 +43,21 @@ pub(super) fn matches_as_user(matcher: &Matcher, values: &[String; 4]) -> bool {
     matches("user") && !matches("other")
 }
 
-pub(super) async fn reports(app: &App, people: &[Person]) -> Vec<AccountReport> {
-    let Ok(accounts) = app.accounts() else { return Vec::new() };
+/// Returns the report of each account, and what a receipt says about the places that mention them.
+pub(super) async fn reports(
+    app: &App,
+    people: &[Person],
+    erased_silences: &[String],
+) -> (Vec<AccountReport>, Vec<String>) {
+    let Ok(accounts) = app.accounts() else { return Default::default() };
     let mut reports = Vec::new();
+    let mut all_summaries = Vec::new();
     for person in people {
-        let warnings = mentions::warnings(app, person).await;
+        let (warnings, summaries) = Mention::split(mentions::of_account(app, person, erased_silences.to_vec()).await);
         reports.push(AccountReport { warnings, ..accounts.report(person) });
+        all_summaries.extend(summaries);
     }
-    reports
+    (reports, all_summaries)
 }
 
 pub(super) fn values(person: &Person) -> [String; 4] {

@@ -21,6 +21,7 @@ use vigil_model::limits::BLOCK_RECORDS_MAX;
 use vigil_model::{Class, EventId};
 use vigil_query::Permission;
 
+use super::quotes::{self, Quotes};
 use super::remains::{self, Taken};
 use super::search::{self, Finder, Search, SearchParams};
 use super::{accounts, assets, span_copies, subscriptions};
@@ -32,6 +33,7 @@ use crate::http::failure::Failure;
 use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
 use crate::limits::ERASURE_REQUEST_BYTES_MAX;
+use crate::routes::documents::mentions::add_to_receipts;
 use crate::routes::query::Deadline;
 use crate::schemas::json_text;
 
@@ -72,6 +74,7 @@ struct Subjects {
     people: Vec<Person>,
     /// The names to erase from the inventory of assets.
     names: Vec<String>,
+    quotes: Quotes,
 }
 
 /// Erases the events, or only counts them in a dry run.
@@ -82,12 +85,14 @@ async fn erase(State(app): State<Arc<App>>, request: Request) -> Result<Response
     let wanted: ErasureRequest = json_body::read_within(&app, request, ERASURE_REQUEST_BYTES_MAX).await?;
     Credentials::of(&*app.backend).refuse(&wanted.reason)?;
     check(&wanted)?;
-    let (ids, search, mut found, Subjects { people, names }) = find(&app, &wanted, &permission, &by).await?;
+    let (ids, search, mut found, Subjects { people, names, quotes }) = find(&app, &wanted, &permission, &by).await?;
     let late = search.as_ref().map(late_order);
-    let taken = Taken { ids: &ids, people: &people, names: &names };
-    let warnings = remains::warnings(&app, search.as_ref(), taken, &found, &by).await;
+    let taken = Taken { ids: &ids, people: &people, names: &names, quotes: &quotes };
+    let (warnings, mut mentions) = remains::find(&app, search.as_ref(), taken, &found, &by).await;
     found.assets = assets::find(&app, names.clone()).await?;
-    found.accounts = accounts::reports(&app, &people).await;
+    let (reports, of_accounts) = accounts::reports(&app, &people, &quotes.silences).await;
+    found.accounts = reports;
+    mentions.extend(of_accounts);
     // It fails if a holder does, so nothing may have been destroyed yet.
     found.held = app.backend.erasure().held(ids.clone()).await?;
     let is_incomplete = !found.missing.is_empty() || found.partial_reason.is_some();
@@ -112,6 +117,7 @@ async fn erase(State(app): State<Arc<App>>, request: Request) -> Result<Response
         let act = act.clone().with("erasure.subscriptions", found.subscriptions.len().to_string());
         account_requests.extend(act.end(&app, erased).await?);
     }
+    add_to_receipts(&app, &account_requests, &mentions).await;
     let act = act.with("erasure.events", ids.len().to_string()).with("erasure.reason", &wanted.reason);
     let act = act.with("erasure.dry_run", if wanted.dry_run { "true" } else { "" });
     let members_search = search.is_some();
@@ -124,6 +130,7 @@ async fn erase(State(app): State<Arc<App>>, request: Request) -> Result<Response
                 reason: mask_secrets(&wanted.reason).into_owned(),
                 late: if wanted.no_late { None } else { late },
                 search,
+                mentions,
             };
             app.backend.erasure().erase(order, by).await.map_err(Failure::Cluster)
         }
@@ -180,12 +187,17 @@ async fn find(
         return Err(Failure::parameter("where", why));
     }
     let mut find = search.finder(app, deadline);
-    let ids = search.ids(app, &mut find).await?;
-    let mut found = find.end();
-    subscriptions::find(app, &search, by, &mut found).await?;
+    let mut ids = search.ids(app, &mut find).await?;
     let people = accounts::to_erase(app, &search, by);
     let names = assets::to_erase(&search, &people, by);
-    Ok((ids, Some(search), found, Subjects { people, names }))
+    let mut quotes = Quotes::default();
+    // A hold on the subject's fields would not match the quotes, so they stay with the held events.
+    if remains::is_comprehensive(&search, by) && app.backend.erasure().held(ids.clone()).await? == 0 {
+        quotes = quotes::add(app, &search, &names, &mut find, &mut ids).await;
+    }
+    let mut found = find.end();
+    subscriptions::find(app, &search, by, &mut found).await?;
+    Ok((ids, Some(search), found, Subjects { people, names, quotes }))
 }
 
 fn late_order(search: &Search) -> LateOrder {

@@ -3,6 +3,7 @@
 mod accounts;
 mod assets;
 mod erase;
+mod quotes;
 mod remains;
 mod report;
 mod search;

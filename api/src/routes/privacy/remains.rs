@@ -9,14 +9,15 @@ use vigil_model::{Class, EventId};
 use vigil_query::{FieldTest, Filter, PermittedQuery, Pipe, Query};
 
 use super::accounts::values;
+use super::quotes::Quotes;
 use super::search::{Finder, Search, note_gaps};
 use crate::app::App;
 use crate::http::failure::Failure;
-use crate::routes::documents::mentions::{Mentions, first_of};
+use crate::routes::documents::mentions::{Mention, Mentions, first_of};
 use crate::routes::query::{Deadline, Pager};
 
 const SUBJECT: &str = "a value of the filter";
-const TIME_LIMIT: Duration = Duration::from_secs(30);
+pub(super) const TIME_LIMIT: Duration = Duration::from_secs(30);
 const ACTION_FIELD: &str = "event.action";
 
 const UNSEARCHED: &str = "documents, assets, findings and the audit log were not checked for copies; to check them, run \
@@ -24,7 +25,8 @@ const UNSEARCHED: &str = "documents, assets, findings and the audit log were not
 const DERIVED_SERIES: &str = "what rules have derived from these series stays unless it matches too: recorded series, \
     ALERTS, ALERTS_FOR_STATE and the events of alerts";
 const OUT_OF_REACH: &str = "no erasure reaches backups, exports, what was sent to other systems, the disks of removed \
-    members, trained models, other users' private searches, the history of rules and dashboards, or the hashes in findings";
+    members, trained models, other users' private searches, the history of rules and dashboards, or the hashes in findings \
+    and assets, which can confirm a guessed name; the index can keep words of events that retention has deleted";
 
 /// What an erasure by filter takes.
 pub(super) struct Taken<'a> {
@@ -33,44 +35,68 @@ pub(super) struct Taken<'a> {
     pub(super) people: &'a [Person],
     /// The names that it removes from the assets.
     pub(super) names: &'a [String],
+    pub(super) quotes: &'a Quotes,
 }
 
-/// Returns the warnings of an erasure. One of single events has no search.
-pub(super) async fn warnings(
+/// Whether an erasure stands for all data on its subject, so that other places are searched for its values.
+pub(super) fn is_comprehensive(search: &Search, by: &Access) -> bool {
+    !search.texts.is_empty() && !search.is_narrowed && !by.is_limited()
+}
+
+/// Returns the warnings of an erasure, and what its receipt repeats of them. One of single events has no search.
+pub(super) async fn find(
     app: &App,
     search: Option<&Search>,
     taken: Taken<'_>,
     found: &Found,
     by: &Access,
-) -> Vec<String> {
-    let mut warnings = match search.filter(|search| !search.texts.is_empty() && !search.is_narrowed && !by.is_limited())
-    {
+) -> (Vec<String>, Vec<String>) {
+    let fixed = |warning: &str, summary: &str| Mention { warning: warning.to_owned(), summary: summary.to_owned() };
+    let quotes = taken.quotes;
+    let mut mentions = match search.filter(|search| is_comprehensive(search, by)) {
         Some(search) => of_values(app, search, taken).await,
-        None => vec![UNSEARCHED.to_owned()],
+        None => {
+            vec![fixed(UNSEARCHED, "copies in documents, assets, findings and the audit log, which were not sought")]
+        }
     };
     if found.series.is_some() {
-        warnings.push(DERIVED_SERIES.to_owned());
+        mentions.push(fixed(DERIVED_SERIES, "the series and alerts that rules have derived from the erased series"));
+    }
+    let (mut warnings, summaries) = Mention::split(mentions);
+    if quotes.records > 0 {
+        warnings.push(format!(
+            "the counts include records of workflows, actions, silences and notes that quote the subject: {}",
+            quotes.records
+        ));
+    }
+    if !quotes.silences.is_empty() {
+        warnings.push(format!("these silences are erased, which ends them: {}", first_of(&quotes.silences)));
     }
     warnings.push(OUT_OF_REACH.to_owned());
-    warnings
+    (warnings, summaries)
 }
 
-async fn of_values(app: &App, search: &Search, taken: Taken<'_>) -> Vec<String> {
-    let mut warnings = Vec::new();
+async fn of_values(app: &App, search: &Search, taken: Taken<'_>) -> Vec<Mention> {
+    let mut mentions = Vec::new();
     // The report of an account has the warnings about its names.
     let reported: Vec<String> = taken.people.iter().flat_map(values).map(|value| value.to_lowercase()).collect();
     let names: Vec<String> = search.texts.iter().filter(|text| !reported.contains(text)).cloned().collect();
     if !names.is_empty() {
-        warnings = Mentions { subject: SUBJECT, names, erased: taken.names.to_vec() }.warnings(app).await;
+        let erased_silences = taken.quotes.silences.clone();
+        mentions = Mentions { subject: SUBJECT, names, erased: taken.names.to_vec(), erased_silences }.find(app).await;
     }
     for permitted in search.queries.iter().filter(|it| matches!(it.class(), Class::Audit | Class::Findings)) {
         let found = count_unmatched(app, permitted, &search.texts, taken.ids).await;
         let which = found.unwrap_or_else(|_| vec!["the search for them failed".to_owned()]);
         if !which.is_empty() {
-            warnings.push(unmatched_warning(permitted.class(), &first_of(&which)));
+            let class = permitted.class();
+            // Not the actions that were found: a sender of audit events chooses those, and may put a name there.
+            let examples = if class == Class::Audit { "queries, runs and plans" } else { "notes on incidents" };
+            let summary = format!("events of class {class} that may have {SUBJECT} as text, such as {examples}");
+            mentions.push(Mention { warning: unmatched_warning(class, &first_of(&which)), summary });
         }
     }
-    warnings
+    mentions
 }
 
 /// Counts by their action the events that have one of the texts, and are not erased. Runs of workflows, plans of actions,

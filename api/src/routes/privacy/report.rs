@@ -72,7 +72,7 @@ async fn report(State(app): State<Arc<App>>, request: Request) -> Result<Respons
     let search = Search::read(&app, &requested, &permission)?;
     let deadline = Deadline::within(TIME_LIMIT);
     let people = accounts::named(&app, &search, &access);
-    let accounts = accounts::reports(&app, &people).await;
+    let (accounts, _) = accounts::reports(&app, &people, &[]).await;
     let assets = assets::find(&app, assets::named(&search, &people, &access)).await?;
     let unlisted = search.unlisted(&app, deadline).await?;
     let mut stored = Found { accounts, assets, partial_reason: unlisted, ..Found::default() };

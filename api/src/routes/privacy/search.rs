@@ -27,6 +27,8 @@ pub(super) struct Search {
     pub(super) texts: Vec<String>,
     /// Whether a time range or classes were given.
     pub(super) is_narrowed: bool,
+    /// Whether the filter can be applied to a row that has only some fields of its events.
+    pub(super) fits_rows: bool,
 }
 
 /// The unparsed search parameters.
@@ -56,6 +58,8 @@ impl Search {
                 "cannot test `_site`, which is not part of an event; use its fields",
             ));
         }
+        // As it was written: the other names of its fields bring tests of absence of their own.
+        let fits_rows = !super::quotes::may_match_by_absence(&filter);
         let filter = filter.with_common_fields();
         let permitted =
             |class: Class, filter: Filter| permission.allow(Query { time, filter, pipes: Vec::new() }, class);
@@ -65,7 +69,7 @@ impl Search {
             |class: Class| if class == Class::Traces { filter.with_span_attributes() } else { filter.clone() };
         let queries: Result<Vec<_>, _> = classes.into_iter().map(|class| permitted(class, filter_of(class))).collect();
         let is_narrowed = time != TimeRange::ALL || !params.classes.is_empty();
-        Ok(Search { queries: queries?, shared, reference_time: now, texts, is_narrowed })
+        Ok(Search { queries: queries?, shared, reference_time: now, texts, is_narrowed, fits_rows })
     }
 
     /// Returns the ids of all matching events in ascending order, and passes each row to `find`.

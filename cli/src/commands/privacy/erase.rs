@@ -178,7 +178,7 @@ fn show(context: &Context, counted: &ErasureStarted) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Says what the erasure leaves, even with `--quiet`: no later command repeats it.
+/// Says what the erasure leaves, even with `--quiet`: the receipt repeats it without the ids.
 fn print_warnings(context: &Context, counted: &ErasureStarted) {
     // Without `--json`, the report of each account has shown its own.
     let of_accounts =

@@ -12,7 +12,7 @@ use vigil_model::units::count_text;
 use crate::Context;
 use crate::args::template;
 use crate::output::table::{Cell, Table};
-use crate::output::{OutputStyle, Paint, print_json, relative_time, stdout};
+use crate::output::{OutputStyle, Paint, one_line, print_json, relative_time, stdout};
 
 /// A member's search that takes longer may have another cause than the number of its events.
 const USUAL_SEARCH: Duration = Duration::from_secs(60);
@@ -48,10 +48,14 @@ pub(super) fn run(context: &Context, args: &StatusArgs) -> Result<Exit, Failure>
     Ok(if late { Exit::No } else { Exit::Ok })
 }
 
-/// Prints a line for each request and each of its members.
+/// Prints a line for each request and each of its members, and then what the requests leave.
 pub(super) fn print(erasures: &[ErasureStatus], style: &OutputStyle) -> Result<(), Failure> {
     let mut out = stdout();
     out.write_all(table(erasures, relative_time::now()).render(style).0.as_bytes())?;
+    for erasure in erasures.iter().filter(|erasure| !erasure.remains.is_empty()) {
+        writeln!(out, "{} does not reach:", erasure.request)?;
+        erasure.remains.iter().try_for_each(|place| writeln!(out, "  {}", one_line(place)))?;
+    }
     Ok(out.flush()?)
 }
 

@@ -138,6 +138,7 @@ fn print_summary(
              or restore again with --key",
         ),
     }
+    style.note("backups lack the filters that erase late events: if this node took erasures recently, repeat them");
     style.note(match args.erasures {
         Some(_) => "events erased after the backup are removed at startup, before the node serves requests",
         None => {

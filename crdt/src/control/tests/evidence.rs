@@ -91,6 +91,7 @@ fn any_coverage_step() -> impl Strategy<Value = CoverageStep> {
         "[ab]".prop_map(|filter| CoverageStep::Search(Search { filter, classes: ClassSet::ALL })),
         (extent, 0..NODES).prop_map(|(extent, n)| CoverageStep::Searched { extent, removed: vec![key(n)] }),
         "[ab]".prop_map(|obstacle| CoverageStep::Unreached { obstacles: vec![obstacle] }),
+        "[ab]".prop_map(|path| CoverageStep::Remains(RemainsReport::Files(vec![path]))),
         (0..NODES, 0..3u64, 0..2u64).prop_map(|(n, events, held)| CoverageStep::Cleaned {
             member: key(n),
             events,
@@ -125,6 +126,9 @@ pub(super) fn samples() -> Vec<Op> {
         coverage(1, CoverageStep::Unreached { obstacles: Vec::new() }),
         coverage(1, CoverageStep::Unreached { obstacles: vec!["object a is gone".to_owned()] }),
         coverage(1, CoverageStep::Cleaned { member: key(2), events: 7, held: 1 }),
+        RemainsReport::Files(Vec::new()).about(request(1)),
+        RemainsReport::Mentions(vec!["assets: 2".to_owned()]).about(request(1)),
+        RemainsReport::LateFilter(Timestamp(7)).about(request(1)),
         table(TableStep::Declare { class: Class::Traces, location: "s3://lake/vigil".to_owned() }),
         table(TableStep::Searched { request: request(1) }),
         table(TableStep::Cleaned { request: request(1), events: 7, removed: 1, held: 2 }),

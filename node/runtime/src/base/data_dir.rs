@@ -24,6 +24,9 @@ pub(crate) const LOG_DIR: &str = "log";
 /// The subdirectory with the files of models, in a data directory and in a backup.
 pub(crate) const MODELS_DIR: &str = "models";
 
+/// How the names of the subdirectories begin in which a rebuild has saved events.
+pub(crate) const RESCUED_PREFIX: &str = "rescued-";
+
 /// The silences that outlast the findings which a node reads at its start.
 pub(crate) const SILENCES_FILE: &str = "silences";
 

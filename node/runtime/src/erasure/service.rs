@@ -9,7 +9,7 @@ use vigil_backend::{
     SeriesMatches, Status,
 };
 use vigil_crdt::LogStore;
-use vigil_model::EventId;
+use vigil_model::{EventId, RequestId};
 use vigil_query::{PermittedQuery, TimeRange};
 
 use super::requests::{Privacy, repeat_adopted_erasures, serve_searches, watch_late_events};
@@ -99,6 +99,11 @@ impl ErasureBackend for ErasureSubsystem {
         let privacy = self.privacy.clone();
         // Spawned so that a client disconnect does not leave a request half written.
         Box::pin(async move { flat(spawned(async move { privacy.erase(order).await }).await) })
+    }
+
+    fn note_mentions(&self, request: RequestId, mentions: Vec<String>) -> Boxed<'static, Result<(), ClusterFailure>> {
+        let privacy = self.privacy.clone();
+        Box::pin(async move { privacy.note_mentions(request, &mentions).await })
     }
 
     fn has_deleted(&self, query: &vigil_backend::LateOrder) -> bool {

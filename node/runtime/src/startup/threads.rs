@@ -122,7 +122,6 @@ pub(crate) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     let erasing = ErasureContext::new(&settings.data_dir, &store, &buffer);
     let (workers, queues) = channels(erasing.stale.clone(), retention.clone());
     let index_purges = workers.index_purges.clone();
-    let destroyer = Destroyer { erasing: erasing.clone(), core: core_in.clone() };
 
     let machine = machine_identity(&identity);
     let interest = interest(&settings.peers, &identity, &membership);
@@ -134,6 +133,7 @@ pub(crate) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     peering.members.update(node.control());
     network.transport.set_removed(node.control().authors().into_iter().filter(|author| !node.control().active(author)));
     network.transport.set_members(peering.members.contacts());
+    let destroyer = Destroyer { erasing: erasing.clone(), members: peering.members.clone(), core: core_in.clone() };
     destroyer.begin(&node);
     let recheck = Recheck::new(&settings.data_dir, &node, &erasing, shared.clone(), core_in.clone());
     let Network { transport, events, listen, runtime } = network;
@@ -344,6 +344,7 @@ fn spawn_all(
     threads.push(spawn("vigil-erase", move || destroyer.work(&queues.eraser))?);
     let purger = Purger {
         erasing,
+        data_dir: common.settings.data_dir.clone(),
         shared,
         members: common.members.clone(),
         cold_storage: common.cold_storage.clone(),

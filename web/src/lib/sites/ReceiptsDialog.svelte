@@ -59,6 +59,12 @@
       </Notice>
     {/if}
   {/each}
+  {#if erasure.remains?.length}
+    <Notice tone="warn">
+      The erasure does not reach:
+      {#each erasure.remains as line, at (at)}<p class="obstacle">{line}</p>{/each}
+    </Notice>
+  {/if}
   <p class="note">
     A site writes its receipt after checking that its files no longer contain the events. An offline site erases them
     when it reconnects. Exports and backups are not covered.

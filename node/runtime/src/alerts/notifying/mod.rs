@@ -35,7 +35,7 @@ use vigil_backend::Change;
 use vigil_crdt::StoreError;
 use vigil_crdt::control::Erasures;
 use vigil_detect::Rule;
-use vigil_model::{Class, EventId, LogId, Timestamp};
+use vigil_model::{BlockRef, Class, EventId, LogId, Timestamp};
 use vigil_respond::limits::{INCIDENT_DAYS_MAX, INCIDENTS_MAX};
 use vigil_respond::{Action, ActionKind, Case, Effect, Handovers, Input, Notice, Notifier};
 
@@ -295,6 +295,7 @@ impl Responder {
             return;
         }
         let before = std::mem::replace(&mut self.erasures, control.erasures().clone());
+        self.forget_destroyed_actions();
         // Other cases keep their labels: the rest of their evidence may have expired since.
         let is_newly_erased =
             |id: &EventId| id.class == Class::Logs && self.erasures.contains(id) && !before.contains(id);
@@ -303,6 +304,20 @@ impl Responder {
         let touched = of_detection.filter(|case| case.episode.evidence.iter().any(is_newly_erased));
         let relabelled: Vec<Case> = touched.map(|case| self.relabelled((**case).clone())).collect();
         relabelled.into_iter().for_each(|case| self.inform_notifier(Input::Case(case)));
+    }
+
+    /// Drops silences and decisions once the log has lost them, so that a legal hold keeps them here too. This node's
+    /// receipt changes the erasures, so it happens before a request is seen as done.
+    fn forget_destroyed_actions(&mut self) {
+        let store = &self.context.store;
+        let is_stored = |id: &EventId| {
+            let Some(log) = store.log_number(&id.log) else { return false };
+            matches!(store.erased(BlockRef { log, seq: id.seq }, id.class), Ok(Some(gone)) if !gone.contains(&id.offset))
+        };
+        if self.notifier.forget_erased(|id| self.erasures.contains(id) && !is_stored(id), clock::now()) {
+            self.context.state.incident_revision.fetch_add(1, Ordering::Relaxed);
+            self.context.state.silence_revision.fetch_add(1, Ordering::Relaxed);
+        }
     }
 
     fn has_erased_evidence(&self, case: &Case) -> bool {

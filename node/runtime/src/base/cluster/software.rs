@@ -53,6 +53,18 @@ impl PeerRows {
         self.members_by_version(|version| is_outdated(version) || version == THIRD_RELEASE)
     }
 
+    /// Returns the members whose release does not say which of its backups have erased events.
+    pub(crate) fn members_without_backup_reports(&self) -> Vec<NodeId> {
+        self.members_by_version(|version| is_outdated(version) || version == THIRD_RELEASE)
+    }
+
+    /// Returns the other members that have not greeted this process.
+    pub(crate) fn members_of_unknown_release(&self) -> Vec<NodeId> {
+        let greeted = self.members_by_version(|version| !version.is_empty());
+        let control = self.members.snapshot();
+        control.active_members().copied().filter(|node| *node != self.members.me() && !greeted.contains(node)).collect()
+    }
+
     fn members_by_version(&self, matches: fn(&str) -> bool) -> Vec<NodeId> {
         let control = self.members.snapshot();
         let snapshot = self.snapshots.snapshot();

@@ -15,8 +15,8 @@ use vigil_crdt::control::Request;
 use vigil_model::RequestId;
 
 use super::prune::{Pruned, prune};
-use super::redundancy;
 use super::service::BackupService;
+use super::{erased, redundancy};
 use crate::base::cluster::identity::NAME_FILE;
 use crate::base::data_dir::{CHECKPOINT_DIR, LOG_DIR, MODELS_DIR};
 use crate::base::positions::{BUNDLE_DRAFT, BUNDLE_FILE, bundle};
@@ -94,6 +94,7 @@ impl<'a> BackupGuard<'a> {
 impl Drop for BackupGuard<'_> {
     fn drop(&mut self) {
         *self.service.running.lock() = None;
+        self.service.backed_up.notify_one();
     }
 }
 
@@ -110,6 +111,7 @@ impl BackupRun<'_> {
         let written = self.write(&dest, request.with_identity, &guard.progress);
         clean(&self.service.data_dir);
         let Written { path, manifest, new_bytes, changed } = written?;
+        erased::note_place(&self.service.data_dir, &path);
         let warning = damage_warning(&manifest, &changed);
         // With a warning, the newest usable backup may be an earlier one.
         if warning.is_none() {

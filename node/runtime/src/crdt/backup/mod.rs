@@ -2,6 +2,7 @@
 
 pub(crate) mod create;
 pub mod directory;
+pub(crate) mod erased;
 pub(crate) mod export;
 pub(crate) mod import;
 pub(crate) mod prune;

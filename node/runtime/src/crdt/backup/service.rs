@@ -2,9 +2,11 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use crossbeam_channel::Sender;
 use parking_lot::Mutex;
+use tokio::sync::Notify;
 use vigil_backend::{
     ArchiveImport, ArchiveSelection, BackupBackend, BackupDone, BackupProgress, BackupRequest, BackupSchedule, Boxed,
     ClusterFailure, FailureKind, Metrics, Pieces, RebuildRequest, RebuildStatus, Redundancy, Status, fail,
@@ -15,6 +17,7 @@ use vigil_settings::BackupSettings;
 
 use super::create::{BackupRun, progress};
 use super::directory::Progress;
+use super::erased::Reporter;
 use super::export::Selection;
 use super::import::Importer;
 use super::redundancy;
@@ -27,8 +30,12 @@ use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::task::{blocking, flat, spawned};
 use crate::base::worker::Plan;
+use crate::base::writing::admin::Admin;
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::cold_storage::{ColdStorage, Repairs};
+
+/// How long changes of the control records gather before backups are compared with the erasures.
+const GATHER: Duration = Duration::from_secs(1);
 
 /// The parts of the node that these requests need.
 #[derive(Clone)]
@@ -44,6 +51,8 @@ pub(crate) struct BackupService {
     pub(super) running: Arc<Mutex<Option<Arc<Progress>>>>,
     /// The state of scheduled backups; `None` without a schedule.
     pub(super) schedule_status: Arc<Mutex<Option<BackupSchedule>>>,
+    /// Notified when an attempt at a backup has ended.
+    pub(super) backed_up: Arc<Notify>,
     schedule: Option<BackupSettings>,
 }
 
@@ -58,6 +67,7 @@ impl BackupService {
             data_dir: foundation.settings.data_dir.clone(),
             cold_storage,
             running: Arc::default(),
+            backed_up: Arc::default(),
             schedule_status: Arc::default(),
             schedule: foundation.settings.backup.clone(),
         }
@@ -71,6 +81,14 @@ impl Subsystem for BackupService {
             let plan = Plan::new("backups").start_when(&self.shared.startup_barrier).long_rounds();
             tasks.worker(plan, Scheduler::new(self.clone(), schedule));
         }
+        let reporter = Reporter {
+            data_dir: self.data_dir.clone(),
+            members: self.members.clone(),
+            admin: Admin { core: self.core.clone() },
+            backed_up: self.backed_up.clone(),
+            looked: None,
+        };
+        tasks.worker(Plan::new("erased-in-backups").wake_on(tasks.control_changes()).debounce(GATHER), reporter);
         Ok(())
     }
 

@@ -23,6 +23,7 @@ use super::copy::{open_remains, remove_dir, rename};
 use super::journal::WantedEnd;
 use crate::base::clock;
 use crate::base::cluster::identity::Identity;
+use crate::base::data_dir::RESCUED_PREFIX;
 use crate::base::error::RunError;
 use crate::crdt::interest::fold;
 
@@ -71,7 +72,7 @@ pub(super) fn save(
     if rescued.saved == 0 {
         return remove_dir(&draft).map(|()| rescued);
     }
-    let path = dir.join(format!("rescued-{}", clock::now().millis()));
+    let path = dir.join(format!("{RESCUED_PREFIX}{}", clock::now().millis()));
     rename(&draft, &path)?;
     rescued.dir = Some(path);
     Ok(rescued)

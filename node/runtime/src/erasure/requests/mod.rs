@@ -10,6 +10,7 @@ mod matches;
 mod orphans;
 mod progress;
 mod quarantines;
+mod remains;
 mod schedule;
 mod search;
 mod series;
@@ -23,7 +24,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use vigil_backend::{ClusterFailure, ErasureOrder, ErasureStarted, ErasureStatus, FailureKind, QueryFailure, fail};
-use vigil_crdt::control::Op;
+use vigil_crdt::control::{Control, Op, RemainsReport};
 use vigil_model::cipher::Cipher;
 use vigil_model::limits::BLOCK_RECORDS_MAX;
 use vigil_model::{ClassSet, EventId, RequestId};
@@ -107,7 +108,7 @@ impl Privacy {
         }
         let is_held =
             |id: &EventId, event: &FoundEvent| event.record().is_some_and(|it| legal_holds.keep(id.class, &it));
-        let supervisor = self.queries.memory.supervise();
+        let supervisor = self.queries.supervise();
         let mut held = 0;
         let mut archived = BTreeMap::<_, Vec<u32>>::new();
         let mut sorted = ids.to_vec();
@@ -132,12 +133,17 @@ impl Privacy {
         let request = RequestId(
             random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))?,
         );
-        let ErasureOrder { ids, reason, late, search } = order;
+        let ErasureOrder { ids, reason, late, search, mentions } = order;
         let mut ids = self.with_copies(ids).await?;
         // Input that was refused is in no event, so the request may name nothing.
         self.queries.shared.forget_quoted_input();
         let late = late.and_then(|order| LateFilter::new(order, &reason, self.settings.late_ms));
+        // These come first, so that no member sees the request as done without them.
+        if !ids.is_empty() || search.is_some() {
+            self.note_mentions(request, &mentions).await?;
+        }
         if let Some(late) = &late {
+            self.admin.change(RemainsReport::LateFilter(late.ends()).about(request)).await?;
             let hint = "free some space, or set no_late";
             let kept = late.keep(&self.notes, &request);
             kept.map_err(|error| fail(FailureKind::NoSpace, "not_written", &error.to_string(), hint))?;
@@ -225,6 +231,9 @@ impl Privacy {
     /// Returns all requests whose id starts with `prefix`, oldest first.
     pub(crate) fn erasures(&self, prefix: &str) -> Vec<ErasureStatus> {
         let until = |request: &RequestId| LateFilter::until(&self.notes, request);
-        progress::erasures(&self.members, prefix, self.settings.deadline_ms, clock::now(), &until)
+        let unreported = self.remains_on_earlier_releases();
+        let remains =
+            |control: &Control, request: &RequestId| [self.remains(control, request), unreported.clone()].concat();
+        progress::erasures(&self.members, prefix, self.settings.deadline_ms, clock::now(), &until, &remains)
     }
 }

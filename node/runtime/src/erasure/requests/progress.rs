@@ -18,13 +18,14 @@ const WARNINGS_MAX: usize = 3;
 pub(super) const SEARCH_PATIENCE_MS: i64 = 60_000;
 
 /// Returns all requests whose id starts with `prefix`, oldest first. `late` returns until when this node searches for
-/// late events.
+/// late events, and `remains` what a request leaves.
 pub(super) fn erasures(
     members: &Members,
     prefix: &str,
     deadline_ms: u64,
     now: Timestamp,
     late: &dyn Fn(&RequestId) -> Option<Timestamp>,
+    remains: &dyn Fn(&Control, &RequestId) -> Vec<String>,
 ) -> Vec<ErasureStatus> {
     let control = members.snapshot();
     let orphaned = control.orphaned_objects();
@@ -49,6 +50,7 @@ pub(super) fn erasures(
             state: state(&rows, now > deadline),
             late_until: late(progress.id).map(|until| until.to_string()),
             members: rows,
+            remains: remains(&control, progress.id),
         }
     };
     all.into_iter().map(status).collect()

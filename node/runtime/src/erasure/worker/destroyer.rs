@@ -1,6 +1,7 @@
 //! The eraser thread: hides events that are to be erased, and destroys them in the log and in memory.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Instant;
 
 use crossbeam_channel::{Receiver, Sender};
@@ -11,6 +12,7 @@ use vigil_model::{BlockRef, Class, LogId, RequestId, Timestamp};
 use vigil_node::{Destroyed, Node, WriteFailure};
 
 use super::{EraserMessage, ErasureContext, Known};
+use crate::base::cluster::members::Members;
 use crate::base::error::write_failure;
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::erased::mask::BodyEvents;
@@ -27,6 +29,7 @@ pub(crate) struct EraseJob {
 /// State of the eraser thread.
 pub(crate) struct Destroyer {
     pub(crate) erasing: ErasureContext,
+    pub(crate) members: Arc<Members>,
     pub(crate) core: Sender<CoreMessage>,
 }
 
@@ -39,6 +42,13 @@ pub(super) struct Found {
     pub(super) held: Vec<u32>,
     /// Number of events already destroyed.
     destroyed: u64,
+}
+
+/// How a pass over the bodies of a job has ended.
+enum Pass {
+    Finished(Destroyed),
+    /// A legal hold was placed meanwhile. These are the holds now.
+    Interrupted(Holds),
 }
 
 impl Destroyer {
@@ -118,7 +128,27 @@ impl Destroyer {
 
     /// Destroys the events of a job that no legal hold protects.
     fn destroy(&self, job: &EraseJob, waiting: &Receiver<EraserMessage>) -> Result<Destroyed, WriteFailure> {
-        let mut found = self.find_targets(job)?;
+        let mut holds = job.holds.clone();
+        loop {
+            match self.pass(job, &holds, waiting)? {
+                Pass::Finished(outcome) => return Ok(outcome),
+                Pass::Interrupted(newer) => holds = newer,
+            }
+            tracing::info!(request = %job.request, "a new legal hold applies to the rest of a running erasure");
+        }
+    }
+
+    /// Returns the current holds if one is active that `known` lacks. A mere difference would not do, because the
+    /// snapshot can be older than a job.
+    fn newer_holds(&self, known: &Holds) -> Option<Holds> {
+        let control = self.members.snapshot();
+        let current = control.holds();
+        let has_new = !current.is_same(known) && current.active().any(|hold| known.all().all(|(old, _)| old != hold));
+        has_new.then(|| current.clone())
+    }
+
+    fn pass(&self, job: &EraseJob, holds: &Holds, waiting: &Receiver<EraserMessage>) -> Result<Pass, WriteFailure> {
+        let mut found = self.find_targets(job, holds)?;
         // The counts once this job has succeeded, including what earlier jobs destroyed.
         let outcome = Destroyed {
             destroyed: found.iter().map(|body| body.destroyed + body.free.offsets.len() as u64).sum(),
@@ -131,22 +161,25 @@ impl Destroyer {
         // A job is repeated when a hold is released or more events of its request become known.
         found.retain(|body| !body.free.offsets.is_empty());
         if found.is_empty() {
-            return Ok(outcome);
+            return Ok(Pass::Finished(outcome));
         }
         let batch = self.register_batch(&found)?;
         for body in &found {
+            if let Some(newer) = self.newer_holds(holds) {
+                return Ok(Pass::Interrupted(newer));
+            }
             self.destroy_in_body(&body.free, batch)?;
             // Each body costs an fsync, and hiding must not wait for them all. No other job is sent during this one.
             for message in waiting.try_iter() {
                 self.handle(message, waiting);
             }
         }
-        Ok(outcome)
+        Ok(Pass::Finished(outcome))
     }
 
     /// Looks up the bodies of a job, without those that are not stored here.
-    fn find_targets(&self, job: &EraseJob) -> Result<Vec<Found>, WriteFailure> {
-        let legal_holds = LegalHolds::read(&job.holds, &*self.erasing.store);
+    fn find_targets(&self, job: &EraseJob, holds: &Holds) -> Result<Vec<Found>, WriteFailure> {
+        let legal_holds = LegalHolds::read(holds, &*self.erasing.store);
         let mut found = Vec::new();
         for Target { log, seq, class, offsets } in &job.targets {
             let body = self.erasing.find(log, *seq, *class, offsets, &legal_holds);
@@ -236,4 +269,54 @@ impl ErasureContext {
 /// require reading each body.
 fn partitions(found: &[Found]) -> BTreeSet<PartitionName> {
     found.iter().flat_map(|body| PartitionName::within(body.free.first, body.free.last, body.sealed)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use vigil_crdt::control::{Control, ControlRecord, Op, RecordPosition};
+    use vigil_crdt::memory::{MemoryDisk, MemoryStore};
+    use vigil_crdt::testing::{Author, records};
+    use vigil_crdt::{Commit, LogStore};
+    use vigil_model::{ClassSet, HoldId, LogNumber};
+
+    use super::*;
+    use crate::base::cluster::home_cluster::Home;
+
+    #[test]
+    fn a_hold_that_is_newer_than_a_job_keeps_its_events() {
+        let store = MemoryStore::open(MemoryDisk::new()).expect("an empty disk");
+        let mut author = Author::new(1, 1);
+        let blocks = vec![author.seal(Class::Logs, &records(0..3)).pack(&store, 1)];
+        store.commit(&Commit { blocks, ..Commit::default() }, true).expect("there is room");
+        let store: Arc<dyn LogStore> = Arc::new(store);
+        let log = author.log();
+        let targets = vec![Target { log, seq: 0, class: Class::Logs, offsets: vec![0, 2] }];
+        let job = EraseJob { request: RequestId([1; 16]), targets, holds: Holds::default() };
+
+        let mut control = Control::new(Control::cluster_of(&log.node));
+        control.introduce(&log.node);
+        let op = Op::Hold {
+            id: HoldId([7; 16]),
+            name: "case-7".to_owned(),
+            from: None,
+            to: None,
+            classes: ClassSet::one(Class::Logs),
+            filter: String::new(),
+            reason: String::new(),
+        };
+        control.insert(
+            RecordPosition { log, seq: 1, offset: 0 },
+            ControlRecord { seen: Vec::new(), at: Timestamp(0), op },
+        );
+        let members = Arc::new(Members::new(log.node, "hq", &Home::founded(log.node)));
+        members.update(&control);
+
+        let place = tempfile::tempdir().expect("a place for tests");
+        let erasing = ErasureContext::new(place.path(), &store, &Arc::default());
+        let destroyer = Destroyer { erasing, members, core: crossbeam_channel::bounded(1).0 };
+        let outcome = destroyer.destroy(&job, &crossbeam_channel::never()).expect("the store is healthy");
+        assert_eq!((outcome.destroyed, outcome.held), (0, 2));
+        let erased = store.erased(BlockRef { log: LogNumber(0), seq: 0 }, Class::Logs);
+        assert_eq!(erased.expect("readable"), Some(Vec::new()));
+    }
 }

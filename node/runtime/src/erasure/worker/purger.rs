@@ -3,10 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
+use vigil_crdt::control::Op;
 use vigil_model::{Class, LogId, RequestId};
 use vigil_node::WriteFailure;
 
@@ -15,6 +17,7 @@ use crate::base::cluster::members::Members;
 use crate::base::error::write_failure;
 use crate::base::shared::Shared;
 use crate::base::writing::message::CoreMessage;
+use crate::crdt::backup::erased::first_reports;
 use crate::crdt::cold_storage::ColdStorage;
 use crate::export::lake::Lake;
 use crate::index::series::IndexFollower;
@@ -41,6 +44,7 @@ pub(crate) struct PurgeJob {
 /// State of the purge thread.
 pub(crate) struct Purger {
     pub(crate) erasing: ErasureContext,
+    pub(crate) data_dir: PathBuf,
     pub(crate) shared: Arc<Shared>,
     pub(crate) members: Arc<Members>,
     pub(crate) cold_storage: Arc<ColdStorage>,
@@ -131,6 +135,7 @@ impl Purger {
                     let had_failed = job.requests.iter().filter(|id| retries.failed.contains_key(id));
                     self.report_obstacles(had_failed, &[]);
                     retries.forget(&job.requests);
+                    self.report_backups(&job.requests);
                 }
                 Err(failure) => self.report_failure(&job, failure, &mut retries),
             }
@@ -214,9 +219,21 @@ impl Purger {
                 continue;
             };
             // The obstacle is in the node's log even if this record fails.
-            let _ =
-                self.core.send(CoreMessage::Administer { op: Box::new(op), reply: tokio::sync::oneshot::channel().0 });
+            self.submit(op);
         }
+    }
+
+    /// Names the backups before the receipts are written, so that no member sees a request as done without them. If a
+    /// record fails, the worker of the backups repeats it.
+    fn report_backups(&self, requests: &[RequestId]) {
+        for op in first_reports(&self.data_dir, &self.members.snapshot(), self.members.me(), requests) {
+            self.submit(op);
+        }
+    }
+
+    /// Hands a record to the core thread without waiting for the outcome.
+    fn submit(&self, op: Op) {
+        let _ = self.core.send(CoreMessage::Administer { op: Box::new(op), reply: tokio::sync::oneshot::channel().0 });
     }
 
     /// Waits for the index; `false` if the node stops first.

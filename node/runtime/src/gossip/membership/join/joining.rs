@@ -17,7 +17,7 @@ use vigil_model::ticket::{self, JoinContext, JoinSide, Ticket, TicketError};
 use vigil_model::{ClusterId, Hash, NodeId};
 
 use super::messages::{Answer, Hello, Request, VERSION, WrittenLog, decode, encode};
-use super::{pass, words};
+use super::{erasures, pass, words};
 use crate::base::cluster::home_cluster::{Contact, Home};
 use crate::base::cluster::identity::{Identity, random};
 use crate::base::cluster::members::Members;
@@ -131,7 +131,7 @@ impl Joining {
             );
             return Joined { result: Err(failure), restart: false };
         };
-        let greeted = match self.check(target) {
+        let greeted = match self.check(target).await {
             Ok(()) => self.greet(target, &mut shown).await,
             Err(failure) => Err(failure),
         };
@@ -169,7 +169,7 @@ impl Joining {
         ticket.cluster == self.identity.home.cluster && ticket.inviter != self.identity.log.node && !linked
     }
 
-    fn check(&self, target: &Target) -> Result<(), ClusterFailure> {
+    async fn check(&self, target: &Target) -> Result<(), ClusterFailure> {
         self.check_alone(target.ticket.as_ref().is_some_and(|ticket| self.is_cut_off(ticket)))?;
         if target.ticket.as_ref().is_some_and(|ticket| ticket.inviter == self.identity.log.node) {
             return Err(fail(
@@ -178,6 +178,10 @@ impl Joining {
                 "this node made that ticket itself",
                 "use it on the node that is to join",
             ));
+        }
+        // A node that joins at its start does not erase yet, so it would wait forever.
+        if self.running.is_some() {
+            erasures::check_finished(&self.members).await?;
         }
         Ok(())
     }
@@ -368,9 +372,9 @@ impl Joining {
         };
         if home.cluster != self.identity.home.cluster {
             let filters = forget_late_filters(&self.data_dir).map_err(|error| failed(error.to_string()))?;
-            if filters > 0 {
-                warning = Some(warning.map_or(LATE_FILTERS.to_owned(), |other| format!("{other}; {LATE_FILTERS}")));
-            }
+            let late = (filters > 0).then(|| LATE_FILTERS.to_owned());
+            let warnings = [warning, late, erasures::warning(&self.members)].into_iter().flatten();
+            warning = warnings.reduce(|all, next| format!("{all}; {next}"));
         }
         home.save(&self.data_dir).map_err(|error| failed(error.to_string()))?;
         Ok(JoinStatus {

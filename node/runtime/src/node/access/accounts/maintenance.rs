@@ -44,16 +44,33 @@ pub(super) fn start(store: Arc<Store>, tasks: &Tasks) {
         .wake_on(store.retention.changes())
         .debounce(GATHER)
         .retry(Backoff::constant(RETRY));
-    tasks.worker(plan, Maintenance { store, swept: Instant::now(), sweep_interval_max: FIRST_SWEEP });
+    tasks.worker(plan, Maintenance { store, swept: Instant::now(), sweep_interval_max: FIRST_SWEEP, orphan_causes: 0 });
 }
 
 struct Maintenance {
     store: Arc<Store>,
     swept: Instant,
     sweep_interval_max: Duration,
+    /// The number of erased topics and removed members at the last search for orphaned values.
+    orphan_causes: usize,
 }
 
 impl Maintenance {
+    /// Erases the orphaned values that the member which erased their user did not hold. That reads all control
+    /// records, so it is done only after an erasure or a removal, and in a sweep.
+    async fn erase_orphans(&mut self, sweeps: bool) -> Result<(), ClusterFailure> {
+        let control = self.store.members.snapshot();
+        let documents = control.documents().of_kind(personal::KIND);
+        let erased = personal::topics(&documents).filter(|topic| topic.is_erased).count();
+        let removed = control.members().len() - control.active_members().count();
+        let is_due = sweeps || erased + removed != self.orphan_causes;
+        if is_due && erased > 0 && control.is_full(&self.store.members.me()) {
+            self.store.destroy(self.store.orphans_of_erased_users(&control), "old versions of personal data").await?;
+            self.orphan_causes = erased + removed;
+        }
+        Ok(())
+    }
+
     fn time_to_sweep(&self) -> Duration {
         let age = self.store.retention_age().unwrap_or(Duration::MAX);
         age.clamp(SWEEP_INTERVAL_MIN, self.sweep_interval_max).saturating_sub(self.swept.elapsed())
@@ -64,6 +81,7 @@ impl Worker for Maintenance {
     async fn round(&mut self) -> Outcome {
         let sweeps = self.time_to_sweep().is_zero();
         self.store.maintain(&self.store.members.snapshot(), sweeps).await?;
+        self.erase_orphans(sweeps).await?;
         if sweeps {
             self.swept = Instant::now();
             self.sweep_interval_max = SWEEP_EVERY;

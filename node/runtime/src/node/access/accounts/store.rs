@@ -97,13 +97,17 @@ impl Store {
             return self.briefing.item(&at.event);
         }
         let key = *self.keys(control).get(&at.key)?;
-        let block = BlockRef { log: self.logs.log_number(&at.event.log)?, seq: at.event.seq };
-        let (_, records) = self.logs.body(block, Class::Audit).ok()??;
-        let record = records.get(at.event.offset as usize)?;
-        let encrypted = BASE64.decode(record.get(CIPHERTEXT)?.as_str()?.as_bytes()).ok()?;
+        let encrypted = self.ciphertext(&at.event)?;
         let mut value = Vec::new();
         let context = context(topic.owner, topic.name);
         keys::cipher(&key, &at.salt.0).decrypt(0, &context, &encrypted, &mut value).then_some(value)
+    }
+
+    fn ciphertext(&self, event: &EventId) -> Option<Vec<u8>> {
+        let block = BlockRef { log: self.logs.log_number(&event.log)?, seq: event.seq };
+        let (_, records) = self.logs.body(block, Class::Audit).ok()??;
+        let record = records.get(event.offset as usize)?;
+        BASE64.decode(record.get(CIPHERTEXT)?.as_str()?.as_bytes()).ok()
     }
 
     /// Writes new values of one owner. They become visible together.
@@ -154,7 +158,30 @@ impl Store {
         let documents = self.members.snapshot().documents().of_kind(personal::KIND);
         let versions = personal::topics(&documents).filter(|topic| topic.owner == owner);
         let events = versions.flat_map(|topic| topic.versions().collect::<Vec<_>>()).filter_map(|it| it.location);
-        self.destroy(events.map(|location| location.event).collect(), reason).await
+        let orphans = self.orphans_of_erased_users(&self.members.snapshot());
+        self.destroy(events.map(|location| location.event).chain(orphans).collect(), reason).await
+    }
+
+    /// Returns the values of erased users whose pointers a member's removal has undone. Such a pointer still has the
+    /// salt, so a member that holds it can decrypt the value.
+    pub(super) fn orphans_of_erased_users(&self, control: &Control) -> Vec<EventId> {
+        let documents = control.documents().of_kind(personal::KIND);
+        let mut orphans = Vec::new();
+        for removed in control.members().values().map(|member| member.node).filter(|node| !control.active(node)) {
+            for op in control.voided_changes(&removed) {
+                if let Op::Change { kind, changes } = op
+                    && kind == personal::KIND
+                {
+                    let events =
+                        changes.iter().filter_map(|change| personal::event_of_erased_owner(&documents, change));
+                    orphans.extend(events.filter(|event| event.log.node == removed));
+                }
+            }
+        }
+        // The author is no longer trusted, so its pointers must not take other audit events, or values in use.
+        let in_use = super::events(control);
+        orphans.retain(|event| !in_use.contains(event) && self.ciphertext(event).is_some());
+        orphans
     }
 
     /// Requests erasure of those `events` that no request covers yet.
