@@ -68,7 +68,8 @@ fn relay(settings: &mut Settings<'_, '_>) -> Option<Relay> {
         settings.options.fault(at, "a password or token is never sent without TLS; write `tls: starttls`");
         return None;
     }
-    settings.hosts.push(host.to_ascii_lowercase());
+    // The brackets keep the port apart from an IPv6 address.
+    settings.urls.push(vigil_net::Secret::new(format!("smtp://[{host}]:{port}")));
     Some(Relay { host: host.to_owned(), port, hello: String::new(), security, login: user.zip(login), ca })
 }
 

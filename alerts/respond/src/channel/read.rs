@@ -105,16 +105,16 @@ impl Reader<'_> {
             options,
             files: self.files,
             secrets: Vec::new(),
-            hosts: Vec::new(),
+            urls: Vec::new(),
             recipients: Recipients::default(),
         };
         let channel = (kind.make)(&mut settings);
-        let Settings { mut options, secrets, hosts, recipients, .. } = settings;
+        let Settings { mut options, secrets, urls, recipients, .. } = settings;
         let templates = Templates::read(&mut options);
         // Only checked here: the notifier applies it.
         kind.pace.adjusted(&mut options);
         options.finish();
-        Some(Receiver { id, kind, channel: channel?, templates, secrets, hosts, recipients })
+        Some(Receiver { id, kind, channel: channel?, templates, secrets, urls, recipients })
     }
 }
 

@@ -36,7 +36,7 @@ pub struct Receiver {
     /// appended, and a number from the second of a kind on: `night/slack`, `night/slack-2`.
     pub id: String,
     pub(super) kind: &'static Kind,
-    pub(super) hosts: Vec<String>,
+    pub(super) urls: Vec<Secret>,
     pub(super) recipients: Recipients,
     pub(super) channel: Box<dyn Channel>,
     pub(super) templates: Templates,
@@ -91,9 +91,9 @@ impl Receiver {
         self.kind.name
     }
 
-    /// Returns every host that it connects to, in lower case and without a port.
-    pub fn hosts(&self) -> Vec<String> {
-        self.hosts.clone()
+    /// Returns every URL that it connects to, or below which it does.
+    pub fn urls(&self) -> &[Secret] {
+        &self.urls
     }
 
     /// Returns the recipients in its settings.

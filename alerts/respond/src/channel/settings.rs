@@ -2,7 +2,6 @@
 
 use vigil_model::Cause;
 use vigil_model::tree::{Options, Place};
-use vigil_net::host::without_port;
 use vigil_net::{Secret, SecretSource};
 
 use super::recipient::{AddressForm, Recipients};
@@ -18,8 +17,8 @@ pub(super) struct Settings<'t, 'f> {
     pub(super) files: ReadFile<'f>,
     /// Every secret that was read.
     pub(super) secrets: Vec<Secret>,
-    /// Every host that the channel connects to.
-    pub(super) hosts: Vec<String>,
+    /// Every URL that the channel connects to.
+    pub(super) urls: Vec<Secret>,
     pub(super) recipients: Recipients,
 }
 
@@ -136,7 +135,7 @@ impl Settings<'_, '_> {
             let form = "is an address that begins with https:// or http://, without a user in it";
             self.options.fault(at, format_args!("`{key}` {form}"));
         }
-        self.hosts.extend(host.map(|host| without_port(host).to_ascii_lowercase()));
+        self.urls.push(Secret::new(url));
         good
     }
 }

@@ -4,6 +4,7 @@
 //! send through stays in the settings as unavailable, so that all nodes agree on what is to be sent.
 
 mod accounts;
+mod hosts;
 mod receiver;
 mod secrets;
 #[cfg(test)]

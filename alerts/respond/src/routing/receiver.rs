@@ -99,8 +99,8 @@ fn build(id: &str, section: &Node, secrets: Option<&Secrets>) -> Result<Arc<Rece
         _ => return Err(Unusable::Invalid(faults)),
     };
     if let Some(secrets) = secrets {
-        for host in channel.hosts() {
-            used.iter().try_for_each(|name| secrets.permit(name, &host, !has_plain_http))?;
+        for url in channel.urls() {
+            used.iter().try_for_each(|name| secrets.permit(name, url.reveal(), !has_plain_http))?;
         }
     }
     Ok(channel)

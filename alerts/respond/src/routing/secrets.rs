@@ -1,13 +1,13 @@
 //! `alerts.secrets`: the secrets that a node lets documents use, each with the hosts that it may be sent to.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 
 use vigil_model::Cause;
 use vigil_model::tree::{Fault, Node, Options};
 use vigil_net::Secret;
 use vigil_net::host::is_loopback;
 
+use super::hosts::Location;
 use crate::channel::{is_name, redact};
 
 const HIDDEN_BYTES_MIN: usize = 5;
@@ -25,7 +25,7 @@ pub struct Secrets {
 #[derive(Clone, Debug)]
 struct Declared {
     value: Secret,
-    /// In lower case. `*.example.com` stands for all names below that domain.
+    /// Each may have a port and a path. `*.example.com` stands for all names below that domain.
     hosts: Vec<String>,
     /// It may also travel without TLS to another machine.
     insecure_http: bool,
@@ -40,6 +40,8 @@ pub enum SecretError {
     Undeclared(String),
     #[error("this node does not allow the secret `{name}` to be sent to {host}; see its `hosts`")]
     Host { name: String, host: String },
+    #[error("this node does not allow the secret `{name}` to be sent to this port or path of {host}; see its `hosts`")]
+    PortOrPath { name: String, host: String },
     #[error(
         "this node does not allow the secret `{0}` to be sent without TLS; use https://, or set its `insecure_http`"
     )]
@@ -90,33 +92,46 @@ impl Secrets {
         Ok(self.get(name)?.value.reveal())
     }
 
-    /// Checks that a secret may be sent to a host.
-    pub(super) fn permit(&self, name: &str, host: &str, is_encrypted: bool) -> Result<(), SecretError> {
+    /// Checks that a secret may be sent to a URL. The error quotes only its host, since the rest may be the secret.
+    pub(super) fn permit(&self, name: &str, url: &str, is_encrypted: bool) -> Result<(), SecretError> {
         let declared = self.get(name)?;
-        let host = host.trim_matches(['[', ']']).to_ascii_lowercase();
-        if !covers(&declared.hosts, &host) {
-            return Err(SecretError::Host { name: name.to_owned(), host });
+        let target = Location::of_url(url);
+        if !declared.hosts.iter().any(|entry| Location::of_entry(entry).covers_host(&target)) {
+            return Err(SecretError::Host { name: name.to_owned(), host: target.host });
         }
-        if is_encrypted || is_loopback(&host) || declared.insecure_http {
+        if !covers(&declared.hosts, &target) {
+            return Err(SecretError::PortOrPath { name: name.to_owned(), host: target.host });
+        }
+        if is_encrypted || is_loopback(&target.host) || declared.insecure_http {
             Ok(())
         } else {
             Err(SecretError::Unencrypted(name.to_owned()))
         }
     }
 
-    /// Returns a secret for a request to this host, if it may be sent there.
-    pub fn for_host(&self, name: &str, host: &str, is_encrypted: bool) -> Result<&Secret, SecretError> {
-        self.permit(name, host, is_encrypted)?;
+    /// Returns a secret for a request to this URL, if it may be sent there.
+    pub fn for_url(&self, name: &str, url: &str, is_encrypted: bool) -> Result<&Secret, SecretError> {
+        self.permit(name, url, is_encrypted)?;
         Ok(&self.get(name)?.value)
     }
 
-    /// Checks that a workflow may send a request to a host, which is in lower case and without brackets.
-    pub fn permit_host(&self, host: &str) -> Result<(), SecretError> {
-        let has_secret = self.by_name.values().any(|declared| covers(&declared.hosts, host));
-        if has_secret || covers(&self.workflow_hosts, host) {
+    /// Checks that a workflow may send a request to a URL.
+    pub fn permit_request(&self, url: &str) -> Result<(), SecretError> {
+        let target = Location::of_url(url);
+        // Secrets are chosen before the templates in a URL are filled in, and those must not lead out of their paths.
+        let limits_path = |entry: Location<'_>| entry.covers_host(&target) && !entry.path.is_empty();
+        let limited =
+            self.declared().find(|(_, hosts)| hosts.iter().any(|entry| limits_path(Location::of_entry(entry))));
+        if target.may_climb()
+            && let Some((name, _)) = limited
+        {
+            return Err(SecretError::PortOrPath { name: name.to_owned(), host: target.host });
+        }
+        let has_secret = self.by_name.values().any(|declared| covers(&declared.hosts, &target));
+        if has_secret || covers(&self.workflow_hosts, &target) {
             Ok(())
         } else {
-            Err(SecretError::UndeclaredHost(host.to_owned()))
+            Err(SecretError::UndeclaredHost(target.host))
         }
     }
 
@@ -148,29 +163,17 @@ fn read_value(options: &mut Options<'_, '_>, files: &dyn Fn(&str) -> Result<Stri
     Some(Secret::new(line))
 }
 
-fn covers(allowed: &[String], host: &str) -> bool {
-    let matches = |allowed: &String| match allowed.strip_prefix('*') {
-        Some(domain) => host.ends_with(domain),
-        None => host == allowed,
-    };
-    is_host(host) && allowed.iter().any(matches)
+fn covers(entries: &[String], target: &Location<'_>) -> bool {
+    entries.iter().any(|entry| Location::of_entry(entry).covers(target))
 }
 
 fn read_hosts(options: &mut Options<'_, '_>, key: &'static str) -> Vec<String> {
     let written = options.texts(key);
-    for (at, host) in &written {
-        if !is_host(host.strip_prefix("*.").unwrap_or(host)) {
-            options.fault(
-                *at,
-                format!("`{key}` has names such as slack.com or *.example.com, without a scheme, port or path"),
-            );
+    for (at, entry) in &written {
+        if !Location::of_entry(entry).is_valid_entry() {
+            let examples = "slack.com, *.example.com or example.com:443/team";
+            options.fault(*at, format!("`{key}` has entries such as {examples}, without a scheme"));
         }
     }
-    written.into_iter().map(|(_, host)| host.to_ascii_lowercase()).collect()
-}
-
-fn is_host(text: &str) -> bool {
-    let is_label =
-        |label: &str| !label.is_empty() && label.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_".contains(&it));
-    text.parse::<IpAddr>().is_ok() || text.split('.').all(is_label)
+    written.into_iter().map(|(_, entry)| entry.to_owned()).collect()
 }

@@ -202,3 +202,24 @@ fn a_name_from_an_identity_provider_never_takes_the_pages_for_an_address() {
     let routing = file().with(&Replicated { accounts, ..Replicated::default() }, NOW);
     assert_eq!(routing.settings.people.find(address).expect("a user").id, "1");
 }
+
+#[test]
+fn a_secret_stays_within_the_port_and_path_of_its_hosts() {
+    let section = tree("secrets: {bot: {value: s3cret, hosts: ['A.example:443/Team/', '::1', 'mail.example:465']}}");
+    let mut faults = Vec::new();
+    let secrets = Secrets::read(&section, &|path: &str| Err(Cause::new(path)), &mut faults);
+    assert_eq!(faults, []);
+    for url in [
+        "https://a.example/Team",
+        "https://a.example:443/Team/x?y=..",
+        "https://[::1]:8/x",
+        "smtp://[mail.example]:465",
+    ] {
+        assert_eq!(secrets.permit("bot", url, true), Ok(()), "{url}");
+        assert_eq!(secrets.permit_request(url), Ok(()), "{url}");
+    }
+    for rest in ["", ":8443/Team", "/Teams", "/team", "/Team/../other", "/Team/%2E%2e/other", "?/Team"] {
+        let url = format!("https://a.example{rest}");
+        assert!(secrets.permit("bot", &url, true).is_err() && secrets.permit_request(&url).is_err(), "{url}");
+    }
+}

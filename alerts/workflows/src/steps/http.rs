@@ -21,10 +21,11 @@ const CONTENT_TYPE: &str = "content-type";
 /// GitHub asks for this pause if it names none, and may ban a client that comes back sooner.
 const RATE_LIMIT_PAUSE: Duration = Duration::from_secs(60);
 
-/// Where a URL leads.
-#[derive(Clone, Debug)]
+/// Where a URL leads. It has no `Debug`, because the URL may be a secret.
+#[derive(Clone)]
 pub(super) struct Origin {
     host: String,
+    url: String,
     is_encrypted: bool,
 }
 
@@ -45,11 +46,11 @@ impl Origin {
             None if !host.is_empty() && host.chars().all(|it| it.is_ascii_alphanumeric() || "-_.".contains(it)) => host,
             _ => return Err(malformed()),
         };
-        Ok(Origin { host: host.to_ascii_lowercase(), is_encrypted: scheme == "https" })
+        Ok(Origin { host: host.to_ascii_lowercase(), url: url.to_owned(), is_encrypted: scheme == "https" })
     }
 
     pub(super) fn secret<'s>(&self, name: &str, secrets: &'s Secrets) -> Result<&'s str, StepError> {
-        Ok(secrets.for_host(name, &self.host, self.is_encrypted)?.reveal())
+        Ok(secrets.for_url(name, &self.url, self.is_encrypted)?.reveal())
     }
 }
 
@@ -70,7 +71,7 @@ fn no_secrets(key: &str) -> String {
 /// Sends a request. Servers echo what they are sent, so secrets are removed from the response before anything reads it.
 pub(super) fn exchange(attempt: &Attempt<'_>, request: &Request) -> Result<Response, StepError> {
     let origin = Origin::of(&request.url)?;
-    attempt.routing.secrets.permit_host(&origin.host)?;
+    attempt.routing.secrets.permit_request(&origin.url)?;
     let mut response = attempt.services.http(request).map_err(|failure| {
         let why = format!("{}: {}", origin.host, attempt.routing.secrets.hide(&failure.why));
         if failure.may_have_arrived { StepError::Unconfirmed(why) } else { StepError::unavailable(why) }
@@ -212,7 +213,7 @@ impl Webhook {
         let settings = self.headers.iter().map(|(_, setting)| setting).chain([&self.url]);
         let names = settings.filter_map(|it| if let Setting::Secret(name) = it { Some(name) } else { None });
         names.chain(&self.token).try_for_each(|name| origin.secret(name, secrets).map(drop))?;
-        Ok(secrets.permit_host(&origin.host)?)
+        Ok(secrets.permit_request(&origin.url)?)
     }
 
     pub(super) fn perform(&self, attempt: &Attempt<'_>) -> Result<Report, StepError> {

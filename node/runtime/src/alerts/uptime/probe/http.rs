@@ -53,7 +53,7 @@ impl Attempt<'_> {
 
     async fn send(&mut self, http: &Http, hop: &Hop) -> Result<Option<Redirect>, ProbeError> {
         let host = hop.url.host_str().unwrap_or_default().trim_matches(['[', ']']);
-        let request = self.build(http, hop, host)?;
+        let request = self.build(http, hop)?;
         let stream = self.connect(host, hop.url.port_or_known_default().unwrap_or_default()).await?;
         if hop.url.scheme() == "http" {
             return self.exchange(stream, request, http).await;
@@ -62,7 +62,7 @@ impl Attempt<'_> {
         self.exchange(stream, request, http).await
     }
 
-    fn build(&self, http: &Http, hop: &Hop, host: &str) -> Result<Request<String>, ProbeError> {
+    fn build(&self, http: &Http, hop: &Hop) -> Result<Request<String>, ProbeError> {
         let url = &hop.url;
         let mut request = Request::builder().method(hop.method).uri(&url[Position::BeforePath..Position::AfterQuery]);
         for (name, value) in &http.headers {
@@ -72,7 +72,7 @@ impl Attempt<'_> {
                 HeaderValue::Secret(_) if !hop.is_at_origin => request,
                 HeaderValue::Secret(secret) => {
                     // Without verification, anybody on the way can read it.
-                    request.header(name, self.secret(secret, host, url.scheme() == "https" && http.verifies)?)
+                    request.header(name, self.secret(secret, url.as_str(), url.scheme() == "https" && http.verifies)?)
                 }
             };
         }
@@ -95,13 +95,13 @@ impl Attempt<'_> {
         request.body(body).map_err(|error| ProbeError::Request(error.to_string()))
     }
 
-    fn secret(&self, name: &str, host: &str, is_encrypted: bool) -> Result<String, ProbeError> {
+    fn secret(&self, name: &str, url: &str, is_encrypted: bool) -> Result<String, ProbeError> {
         // Operators write checks, but only administrators may otherwise choose what a secret is used for.
         if !self.prober.settings.secrets.iter().any(|listed| listed == name) {
             return Err(ProbeError::UnlistedSecret(name.to_owned()));
         }
         let routing = self.prober.alerts.alerting.routing();
-        Ok(routing.secrets.for_host(name, host, is_encrypted)?.reveal().to_owned())
+        Ok(routing.secrets.for_url(name, url, is_encrypted)?.reveal().to_owned())
     }
 
     async fn exchange(
