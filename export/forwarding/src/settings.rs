@@ -139,7 +139,10 @@ fn destination(class: Topic, options: &mut Options<'_, '_>) -> Option<Destinatio
         "hec" => {
             http(Api::Hec(Hec { index: text(options, "index"), sourcetype: text(options, "sourcetype") }), options)
         }
-        "elastic" => http(Api::Elastic(Elastic { index: options.required("index")?.1.to_owned() }), options),
+        "elastic" => {
+            let resend_as_text = options.flag("resend_as_text", true);
+            http(Api::Elastic(Elastic { index: options.required("index")?.1.to_owned(), resend_as_text }), options)
+        }
         "otlp" if class == Topic::Class(Class::Metrics) => {
             options.fault(at, "metrics cannot be forwarded with `otlp`; the other targets get one event per sample");
             None

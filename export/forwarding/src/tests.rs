@@ -104,7 +104,7 @@ impl Target for StrictIndex {
     }
 
     fn encode_as_text(&self, event: &Event<'_>, refusal: &str) -> Option<Vec<u8>> {
-        Some(self.0.encode_as_text(event, refusal))
+        self.0.encode_as_text(event, refusal)
     }
 
     fn send(&mut self, messages: &[&Message<'_>]) -> Result<Reply, SendError> {
@@ -120,8 +120,16 @@ impl Target for StrictIndex {
 }
 
 #[test]
+fn no_event_arrives_as_text_if_that_is_turned_off() {
+    let mut index = StrictIndex(Elastic { index: "logs".into(), resend_as_text: false }, Vec::new());
+    let rows = [row(&[("_id", "1"), ("odd", "x")]), row(&[("_id", "2"), ("message", "fits")])];
+    Delivery::new(mark(0)).attempt(&mut index, &rows, NOW).expect("settled");
+    assert_eq!(index.1, ["This system has refused 1 event from Vigil, starting with 1", "fits"]);
+}
+
+#[test]
 fn an_event_that_does_not_fit_the_mapping_arrives_as_text() {
-    let mut index = StrictIndex(Elastic { index: "logs".into() }, Vec::new());
+    let mut index = StrictIndex(Elastic { index: "logs".into(), resend_as_text: true }, Vec::new());
     let rows = [row(&[("_id", "1"), ("odd", "x")]), row(&[("_id", "2"), ("message", "fits")])];
     let mut delivery = Delivery::new(mark(0));
     delivery.attempt(&mut index, &rows, NOW).expect("accepted");
@@ -215,7 +223,11 @@ fn response(status: u16, body: &str) -> Response {
 }
 
 fn apis() -> [Api; 3] {
-    [Api::Hec(Hec::default()), Api::Elastic(Elastic { index: "logs".into() }), Api::Otlp(Signal::Logs)]
+    [
+        Api::Hec(Hec::default()),
+        Api::Elastic(Elastic { index: "logs".into(), resend_as_text: true }),
+        Api::Otlp(Signal::Logs),
+    ]
 }
 
 #[test]

@@ -14,6 +14,8 @@ const RENAMED: [(&str, &str); 2] = [("source", "vigil.source"), ("@timestamp", "
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Elastic {
     pub index: String,
+    /// Whether an event that the index refuses is sent again as text, beyond the reach of its rules about fields.
+    pub resend_as_text: bool,
 }
 
 impl Elastic {
@@ -28,12 +30,15 @@ impl Elastic {
     }
 
     /// Puts the whole event into `message`. It uses no other fields than usual, since the mapping may be strict or full.
-    pub fn encode_as_text(&self, event: &Event<'_>, refusal: &str) -> Vec<u8> {
+    pub fn encode_as_text(&self, event: &Event<'_>, refusal: &str) -> Option<Vec<u8>> {
+        if !self.resend_as_text {
+            return None;
+        }
         let json = event.json();
         let text =
             format!(r#"{{"vigil_unmapped":{},"event":{}}}"#, Value::from(refusal), String::from_utf8_lossy(&json));
         let identity = event.fields().filter(|(name, _)| [ID, VIA].contains(name));
-        self.create(event, identity.chain([("message", &OwnedValue::Str(text))]))
+        Some(self.create(event, identity.chain([("message", &OwnedValue::Str(text))])))
     }
 
     fn create<'v>(&self, event: &Event<'_>, fields: impl Iterator<Item = (&'v str, &'v OwnedValue)>) -> Vec<u8> {

@@ -227,10 +227,11 @@ impl Job {
             problems.push(Problem::warning(detail(what), fix));
         }
         if progress.sent_as_text.is_recent() {
-            let fix =
-                "search the index for `vigil_unmapped` to see why; change the mapping, or rename fields in `filter`";
-            problems
-                .push(Problem::warning(detail("has sent events as text, because the index refuses their fields"), fix));
+            let what = "has sent events as text, because the index refuses their fields; its rules that hide or \
+                remove single fields do not apply to that text";
+            let fix = "search the index for `vigil_unmapped` to see why; change the mapping, rename fields in \
+                `filter`, or set `resend_as_text: false`";
+            problems.push(Problem::warning(detail(what), fix));
         }
         if progress.refused.is_recent() {
             let fix = "`vigil forwarders` gives the reason, and the audit events `forwarder.refused` name them";

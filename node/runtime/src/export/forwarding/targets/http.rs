@@ -97,7 +97,7 @@ impl Target for HttpTarget {
 
     fn encode_as_text(&self, event: &Event<'_>, refusal: &str) -> Option<Vec<u8>> {
         let Api::Elastic(elastic) = &self.http.api else { return None };
-        Some(elastic.encode_as_text(event, refusal))
+        elastic.encode_as_text(event, refusal)
     }
 
     fn send(&mut self, messages: &[&Message<'_>]) -> Result<Reply, SendError> {
