@@ -66,6 +66,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
     drop(door);
     let opened = open::open(&settings)?;
     drop(slow_start);
+    let is_closed = access::bootstrap::is_closed(&settings, opened.recovered.local_seq == 0)?;
     let tls = tls(&settings, &opened, &loaded.sso)?;
     let signals = os::signals::Signals::listen()?;
     let start = unattended::Start {
@@ -95,7 +96,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         assets: web::assets(),
         loopback: settings.http.ip().is_loopback(),
         // Whoever configures credentials expects them to be required, also where they could not be created.
-        open: settings.insecure_http && !access::bootstrap::is_asked_for(&settings.bootstrap),
+        open: settings.insecure_http && !is_closed && !access::bootstrap::is_asked_for(&settings.bootstrap),
         connections: os::open_files::connections(settings.connections),
         rates: Rates {
             token: Rate::per_second(settings.requests_per_token),
@@ -120,7 +121,13 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
             supervision::start(&node.live.membership, &settings, &node.tasks)?;
         }
         started.needs_credentials = backend.token_store().has_tokens();
-        started.setup_code = web::setup_code(&settings, started.needs_credentials);
+        if options.open && settings.bootstrap.closed && !started.needs_credentials {
+            tracing::warn!(
+                "everyone who reaches this node is an administrator, because its data directory is older than \
+                 bootstrap.closed; create a token or an account"
+            );
+        }
+        started.setup_code = web::setup_code(&settings, options.open, started.needs_credentials);
         options.setup_code.clone_from(&started.setup_code);
         let (stop, server) = server(&node, options);
         let data_dir = settings.data_dir.clone();

@@ -6,11 +6,10 @@ mod watch;
 use std::sync::Arc;
 
 use data_encoding::BASE32_NOPAD;
-use tokio::sync::Semaphore;
 use vigil_api::Assets;
 use vigil_backend::{
-    BacktestOrder, BacktestResult, Boxed, ClusterFailure, FailureKind, Provenance, ScrubRequest, ScrubTest, Watcher,
-    WebBackend, fail,
+    BacktestOrder, BacktestResult, Boxed, ClusterFailure, FailureKind, FairShare, Provenance, ScrubRequest, ScrubTest,
+    Watcher, WebBackend, fail,
 };
 use vigil_ingest::{InputKind, Refusal, Sources};
 use vigil_model::EventId;
@@ -38,9 +37,9 @@ pub(crate) fn assets() -> Assets {
 }
 
 /// A new setup code, if browsers of other machines can reach the node and would be refused without one.
-pub(crate) fn setup_code(settings: &Settings, has_tokens: bool) -> Option<String> {
+pub(crate) fn setup_code(settings: &Settings, is_open: bool, has_tokens: bool) -> Option<String> {
     let is_reachable = !settings.http.ip().is_loopback() || settings.public_url.is_some();
-    if !is_reachable || settings.insecure_http || has_tokens {
+    if !is_reachable || is_open || has_tokens {
         return None;
     }
     let bytes = identity::random::<20>().ok()?;
@@ -53,7 +52,7 @@ pub(crate) struct Web {
     alert_state: Arc<AlertState>,
     evidence: EvidenceService,
     queries: Arc<Queries>,
-    backtests: Arc<Semaphore>,
+    backtests: FairShare,
 }
 
 impl Web {
@@ -69,7 +68,7 @@ impl Web {
             alert_state,
             evidence,
             queries,
-            backtests: Arc::new(Semaphore::new(BACKTESTS_MAX)),
+            backtests: FairShare::new(BACKTESTS_MAX),
         })
     }
 }
