@@ -13,7 +13,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use vigil_model::{Class, LogId, NodeId, Record, Timestamp};
-use vigil_query::{Permission, PermittedQuery, Query};
+use vigil_query::limits::PIPES_MAX;
+use vigil_query::{Permission, PermittedQuery, Pipe, Query};
 
 use crate::answer::Problems;
 use crate::evaluate::{Gathered, Start};
@@ -139,6 +140,10 @@ pub fn decode_query(bytes: &[u8]) -> Result<(PermittedQuery, &[u8]), WireError> 
         return Err(WireError::OtherRelease);
     }
     let (SentQuery { query, class, sites }, rest) = decode(rest)?;
+    // Each of these takes stack. Other pipes may be more, since a stage of LogQL becomes several.
+    if query.pipes.iter().filter(|pipe| matches!(pipe, Pipe::Unroll { .. })).count() > PIPES_MAX {
+        return Err(WireError::Undecodable);
+    }
     let permitted = Permission::everything().allow(query, class).map_err(|_| WireError::Undecodable)?;
     Ok((permitted.with_sites(Arc::new(sites)), rest))
 }

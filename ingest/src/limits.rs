@@ -51,6 +51,8 @@ pub const PATTERN_BYTES_MAX: usize = 64 * 1024;
 pub const PATTERN_COMPILED_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Depth of references between patterns.
 pub const PATTERN_DEPTH_MAX: usize = 16;
+/// Columns of a table that are told apart, as many as a spreadsheet has.
+pub const TABLE_COLUMNS_MAX: usize = 16_384;
 /// Named captures in one pattern.
 pub const PATTERN_NAMES_MAX: usize = 256;
 /// Stages of one source.

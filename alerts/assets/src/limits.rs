@@ -14,6 +14,8 @@ pub const DELETION_DAYS_MAX: i64 = 366;
 pub const AFFECTED_MAX: usize = 16;
 /// Errors of a file that are listed; all are counted.
 pub const FILE_ERRORS_MAX: usize = 100;
+/// Bytes of one row of a file. Each cell of a row takes memory, even an empty one.
+pub const ROW_BYTES_MAX: usize = 256 * 1024;
 /// Lines of a file that may precede its header.
 pub const TITLE_LINES_MAX: usize = 20;
 

@@ -44,6 +44,9 @@ impl Heading {
     /// Prometheus's files have no id, so the name of each group stands for one, unless the file adds the key `id`.
     fn of_metric_rules(documents: &[Node]) -> Option<Heading> {
         let names: Vec<&str> = documents.iter().filter_map(metric_file::rules_of).flat_map(group_names).collect();
+        // Aliases can repeat a long name many times, which makes the file invalid anyway.
+        let mut seen = BTreeSet::new();
+        let names: Vec<&str> = names.into_iter().filter(|name| seen.insert(*name)).collect();
         let first = documents.iter().find_map(metric_file::rules_of)?;
         let ids: Vec<String> = match text_at(first, "id") {
             Some(id) => vec![id.to_owned()],

@@ -47,3 +47,9 @@ pub const WINDOW_BYTES_MAX: usize = 256 * 1024 * 1024;
 pub const EPISODE_ALIASES_MAX: usize = 1_000;
 /// Windows that the chart of an anomaly shows before its beginning, and after it.
 pub const CHART_WINDOWS_MAX: i64 = 96;
+/// Bytes of all texts that the modifiers make of one value.
+pub const EXPANDED_BYTES_MAX: usize = 2 * 1024 * 1024;
+/// Levels of correlations that refer to other correlations.
+pub const CORRELATION_DEPTH_MAX: usize = 32;
+/// Memory for the parsed YAML of all files of metric rules that are loaded together.
+pub const METRIC_FILES_BYTES_MAX: usize = 64 * 1024 * 1024;

@@ -7,7 +7,7 @@ use vigil_model::tree::{Fault, Node, Place};
 use vigil_yaml::limits::FAULTS_MAX;
 
 use crate::confidence::{Confidence, ConfidenceError};
-use crate::limits::RULES_TESTS_MAX;
+use crate::limits::{METRIC_FILES_BYTES_MAX, RULES_TESTS_MAX};
 use crate::sigma::{Document, joined, tests};
 use crate::{MetricFile, Rule, RuleKind, metric_file, window};
 
@@ -23,6 +23,7 @@ pub struct RuleReader {
     /// Rules in Vigil's native format, which need no resolution.
     own: Vec<(String, Place, Rule)>,
     metric_files: Vec<MetricFile>,
+    metric_files_bytes: usize,
     refused: Vec<Refused>,
     /// Number of errors in each text.
     faults: BTreeMap<String, usize>,
@@ -79,7 +80,13 @@ impl RuleReader {
                 faults.push(Fault { at: document.at, message });
             }
         }
+        let bytes = self.metric_files_bytes + file.documents.iter().map(vigil_yaml::memory_of).sum::<usize>();
+        if bytes > METRIC_FILES_BYTES_MAX {
+            let message = "all files of metric rules together would be too large: remove one first".to_owned();
+            faults.push(Fault { at: Place { line: 1, column: 1 }, message });
+        }
         if faults.is_empty() {
+            self.metric_files_bytes = bytes;
             self.metric_files.push(file);
         }
         faults.into_iter().for_each(|fault| self.refuse(name, fault));
@@ -143,7 +150,8 @@ impl RuleReader {
     fn refuse(&mut self, name: &str, fault: Fault) {
         let count = self.faults.entry(name.to_owned()).or_default();
         *count += 1;
-        if *count <= FAULTS_MAX {
+        // Each text keeps its first error, so that it never passes for valid.
+        if *count == 1 || (*count <= FAULTS_MAX && self.refused.len() < FAULTS_MAX * FAULTS_MAX) {
             self.refused.push(refused(name, fault));
         }
     }

@@ -24,6 +24,8 @@ pub const RANGE_DAYS_MAX: i64 = 400;
 pub const GAP_DAYS: i64 = 14;
 /// Bytes of all files of an import.
 pub const IMPORT_BYTES_MAX: usize = 8 * 1024 * 1024;
+/// Values of all JSON files of an import, or lines and parameters of its calendars. Each takes up to a kilobyte.
+pub const IMPORT_VALUES_MAX: usize = 500_000;
 /// Events and excluded dates of an import, before old ones are left out.
 pub const IMPORT_DATES_MAX: usize = 50_000;
 /// Bytes of a recurrence rule.

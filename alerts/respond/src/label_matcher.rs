@@ -139,6 +139,8 @@ impl FromStr for LabelMatcher {
 }
 
 fn compile(expression: &str) -> Result<Regex, LabelMatcherError> {
+    vigil_query::charge_regex(expression)
+        .map_err(|bad| LabelMatcherError::Expression(expression.to_owned(), bad.message))?;
     let build = |text: &str| RegexBuilder::new(text).size_limit(REGEX_BYTES_MAX).build();
     // Compile it alone first: unbalanced parentheses could escape the anchors.
     let compiled = build(expression).and_then(|_| build(&format!("^(?s:{expression})$")));

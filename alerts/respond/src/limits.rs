@@ -86,6 +86,14 @@ pub const NOTICE_ITEMS_MAX: usize = 100;
 
 /// Evaluation steps of a template; each step also covers 64 bytes of output.
 pub const TEMPLATE_FUEL: u64 = 20_000;
+/// Bytes of a template.
+pub const TEMPLATE_BYTES_MAX: usize = 256 * 1024;
+/// Names, operators and opening brackets in one tag of a template.
+pub const TEMPLATE_TAG_TERMS_MAX: usize = 400;
+/// The same in all tags that give a value a name: `set`, `with` and `for`.
+pub const TEMPLATE_BINDING_TERMS_MAX: usize = 1_000;
+/// Branches with `elif` in a template.
+pub const TEMPLATE_BRANCHES_MAX: usize = 256;
 
 /// Maximum number of retained decisions of one restricted member.
 pub const SITE_DECISIONS_MAX: usize = 2_000;

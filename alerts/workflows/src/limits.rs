@@ -26,6 +26,8 @@ pub const ATTACHMENT_BYTES_MAX: usize = 64 * 1024;
 pub const SUMMARY_CHARACTERS_MAX: usize = 1_000;
 /// Bytes of a rendered template.
 pub const RENDERED_BYTES_MAX: usize = 1 << 20;
+/// Levels of a value that a template writes; less than the JSON parser accepts.
+pub const VALUE_DEPTH_MAX: usize = 120;
 /// Bytes of an HTTP response that are read. A page of a hundred issues fits.
 pub const RESPONSE_BYTES_MAX: usize = 8 << 20;
 /// Series for which one threshold opens incidents.

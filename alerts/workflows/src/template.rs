@@ -8,10 +8,10 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use vigil_model::IncidentId;
 use vigil_respond::channel::text::{markdown, one_line, plain};
-use vigil_respond::template::{TemplateError, check_variables, environment, variables};
+use vigil_respond::template::{TemplateError, check, environment, variables};
 use vigil_respond::{Notice, Status};
 
-use crate::limits::RENDERED_BYTES_MAX;
+use crate::limits::{RENDERED_BYTES_MAX, VALUE_DEPTH_MAX};
 use crate::{Attention, Subject};
 
 /// Stands before and after the JSON of each value. JSON itself has no control characters.
@@ -100,9 +100,7 @@ impl Template {
         if source.contains(MARK) {
             return Err(RenderError::Control);
         }
-        let mut environment = environment();
-        environment.add_template_owned("", source.to_owned()).map_err(TemplateError::from)?;
-        check_variables(&environment.get_template("").map_err(TemplateError::from)?, &OWN_VARIABLES)?;
+        check(source, &OWN_VARIABLES)?;
         let template = Template(source.to_owned());
         // Other errors may be due to the empty sample.
         match template.marked(&Context::default()) {
@@ -170,7 +168,10 @@ impl Template {
         // Authors are used to writing it, and every value is escaped anyway.
         environment.add_filter("tojson", |value: minijinja::Value| value);
         environment.add_filter("urlencode", |value: minijinja::Value| value);
-        environment.set_formatter(|output, _, value| Ok(write!(output, "{MARK}{}{MARK}", to_json(value))?));
+        environment.set_formatter(|output, _, value| {
+            let mut room = RENDERED_BYTES_MAX;
+            Ok(write!(output, "{MARK}{}{MARK}", to_json(value, 0, &mut room)?)?)
+        });
         environment.render_str(&self.0, context.variables())
     }
 }
@@ -271,17 +272,25 @@ fn from_json(value: &Value) -> minijinja::Value {
     }
 }
 
-fn to_json(value: &minijinja::Value) -> Value {
+/// Converts a value within `room` bytes. The fuel does not bound it, since lists can share their items.
+fn to_json(value: &minijinja::Value, depth: usize, room: &mut usize) -> Result<Value, minijinja::Error> {
+    let bytes = 1 + value.as_str().map_or(0, str::len);
+    if bytes > *room || depth > VALUE_DEPTH_MAX {
+        return Err(minijinja::Error::new(ErrorKind::InvalidOperation, "a value is too large or too deep"));
+    }
+    *room -= bytes;
     let items = || value.try_iter().into_iter().flatten();
+    let mut convert = |item: &minijinja::Value| to_json(item, depth + 1, room);
     match value.kind() {
-        ValueKind::Undefined | ValueKind::None => Value::Null,
-        ValueKind::Bool => value.is_true().into(),
-        ValueKind::Number => serde_json::from_str(&value.to_string()).unwrap_or_default(),
-        ValueKind::Seq | ValueKind::Iterable => items().map(|item| to_json(&item)).collect(),
+        ValueKind::Undefined | ValueKind::None => Ok(Value::Null),
+        ValueKind::Bool => Ok(value.is_true().into()),
+        ValueKind::Number => Ok(serde_json::from_str(&value.to_string()).unwrap_or_default()),
+        ValueKind::Seq | ValueKind::Iterable => items().map(|item| convert(&item)).collect(),
         ValueKind::Map => {
-            items().map(|key| (key.to_string(), to_json(&value.get_item(&key).unwrap_or_default()))).collect()
+            let entry = |key| Ok((text_of(&convert(&key)?), convert(&value.get_item(&key).unwrap_or_default())?));
+            items().map(entry).collect()
         }
-        _ => value.to_string().into(),
+        _ => Ok(value.to_string().into()),
     }
 }
 
@@ -309,6 +318,12 @@ mod tests {
         }
         assert!(matches!(render("/users/{{ labels.user }}", "..", Syntax::Url), Err(RenderError::Dots)));
         assert_eq!(render("/users/{{ labels.user }}", "a/b?c=d#", Syntax::Url).unwrap(), "/users/a%2Fb%3Fc%3Dd%23");
+    }
+
+    #[test]
+    fn lists_that_share_their_items_are_not_written_out() {
+        let error = render("{{ [[[[['x' * 99] * 99] * 99] * 99] * 99] * 99 }}", "", Syntax::Text).unwrap_err();
+        assert!(error.to_string().contains("too large"), "{error}");
     }
 
     #[test]

@@ -19,7 +19,7 @@ pub(crate) async fn alerts(State(app): State<Arc<App>>, request: Request) -> Res
     let (parts, body) = request.into_parts();
     let (intake, body) = Intake::open(&app, InputKind::Alertmanager, &parts, body, Asked::default()).await?;
     let (mut batch, read) = intake.decode(body, alertmanager).await?;
-    read.map_err(|why| intake.undecodable(why))?;
+    read.map_err(|why| intake.refused_list(why))?;
     let delivered = intake.deliver(&mut batch).await;
     if let Some((rules, log)) = app.backend.metric_rules().zip(delivered.log) {
         rules.receive_alerts(log, delivered.blocks).await.map_err(Failure::Refused)?;

@@ -67,7 +67,7 @@ async fn logs(State(app): State<Arc<App>>, request: Request) -> Result<Response,
     let time = time(&parts.headers);
     let (mut batch, read) =
         intake.decode(body, move |body, writer, now, out| datadog(body, time, writer, now, out)).await?;
-    read.map_err(|why| intake.undecodable(why))?;
+    read.map_err(|why| intake.refused_list(why))?;
     intake.deliver_all(&mut batch).await?;
     Ok(reply::json(StatusCode::ACCEPTED, &json!({})))
 }

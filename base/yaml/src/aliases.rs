@@ -44,6 +44,11 @@ impl Anchors {
     }
 }
 
+/// Returns about how much memory a value that this crate has parsed takes.
+pub fn memory_of(node: &Node) -> usize {
+    measure(node, usize::MAX).unwrap_or(usize::MAX)
+}
+
 /// Returns about how much memory a value takes, or `None` if it has more than `levels` levels below it.
 fn measure(node: &Node, levels: usize) -> Option<usize> {
     let below = |child: &Node| measure(child, levels.checked_sub(1)?);

@@ -10,6 +10,7 @@ use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Span, StrInput};
 use serde_json::Value;
 use vigil_model::tree::{Content, Entry, Fault, Node, Place};
 
+pub use crate::aliases::memory_of;
 use crate::aliases::{AliasError, Anchors};
 use crate::limits::{ALIASED_BYTES_MAX, FAULTS_MAX};
 

@@ -37,6 +37,16 @@ pub(crate) const RULE_DURATIONS_MS: RangeInclusive<i64> = 0..=366 * 24 * HOUR_MS
 pub(crate) const RULE_ALERTS_MAX: usize = 5_000;
 /// Labels of one rule, and annotations. With the largest values, they fit in an event.
 pub(crate) const RULE_PAIRS_MAX: usize = 24;
+/// Estimated memory of all rules that are loaded together; enough for about 20,000 usual alerts.
+pub const RULES_BYTES_MAX: usize = 384 * 1024 * 1024;
+/// Bytes of a template.
+pub(crate) const TEMPLATE_BYTES_MAX: usize = 64 * 1024;
+/// Branches with `else` in a template.
+pub(crate) const TEMPLATE_BRANCHES_MAX: usize = 256;
+/// Steps of all functions in one expansion of a template. A simple call is one step.
+pub(crate) const TEMPLATE_STEPS_MAX: usize = 10_000;
+/// Bytes of a compiled regular expression in a template.
+pub(crate) const TEMPLATE_REGEX_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Iterations of all loops in one expansion of a template.
 pub(crate) const TEMPLATE_ITERATIONS_MAX: u64 = 1_000;
 /// Bytes of the arguments of one function in a template.

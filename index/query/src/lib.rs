@@ -25,6 +25,7 @@ mod period;
 mod permission;
 mod pipes;
 mod print;
+mod regex_budget;
 mod span_attributes;
 mod subqueries;
 
@@ -57,5 +58,6 @@ pub use pipes::{
     MathStep, Pack, Patterns, Pipe, Replace, ReplaceRegex, SortKey, Stat, StatFunction, Stats, Top, Uniq, Unpack,
     Unroll, Windows, function_names, pipe_names,
 };
+pub use regex_budget::{RegexBudget, charge_regex};
 pub use span_attributes::SPAN_ATTRIBUTE_PREFIXES;
 pub use vigil_model::colours::decolorize;

@@ -22,6 +22,12 @@ pub const LOGQL_WINDOWS_MAX: u64 = 1_000;
 pub const REGEX_BYTES_MAX: usize = 1024 * 1024;
 /// Regular expressions in one query text, which bounds their total compiled size.
 pub const QUERY_REGEXES_MAX: usize = 128;
+/// Cost of one regular expression, and of all those of one request; see [`crate::RegexBudget`]. About 50 MB.
+pub const REQUEST_REGEX_COST_MAX: usize = 300_000;
+/// The same for all rules that are read together.
+pub const RULES_REGEX_COST_MAX: usize = 3_000_000;
+/// Pipes of one query. A pipe that multiplies rows calls the later ones.
+pub const PIPES_MAX: usize = 500;
 /// Bytes of intermediate rows that a query's pipes produce from one event. The excess is omitted, and the result
 /// reports that.
 pub const STEP_BYTES_MAX: usize = 16 * 1024 * 1024;

@@ -124,7 +124,7 @@ pub fn shows_source() -> Filter {
 }
 
 fn listed_or_not_pushed(expression: &str) -> Filter {
-    let Ok(listed) = Pattern::new(expression) else { return not_pushed() };
+    let Ok(listed) = Pattern::built_in(expression) else { return not_pushed() };
     let listed = Filter::field(STREAM_FIELDS, FieldTest::Regex(listed));
     // Written as a negation so that the index does not search its dictionary for a test that prunes nothing.
     Filter::field(STREAM_FIELDS, FieldTest::Exists).and(listed.negated()).negated()

@@ -8,7 +8,7 @@
 
 use vigil_model::{Timestamp, Value};
 
-use super::elements::{Undecodable, each, whole};
+use super::elements::{Undecodable, each_into, whole};
 use super::tally::Tally;
 use crate::Severity;
 use crate::draft::Draft;
@@ -27,7 +27,7 @@ pub fn alertmanager(body: &[u8], writer: &mut Writer, now: Timestamp, out: &mut 
     let list = whole(&text)?;
     writer.count_bytes(body.len());
     let mut tally = Tally::default();
-    each(list, |alert| {
+    each_into(list, out, |alert, out| {
         if alert.len() > LINE_BYTES_MAX {
             return tally.reject(Refusal::TooLong, writer, alert.as_bytes(), now, out);
         }

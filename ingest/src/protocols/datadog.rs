@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use vigil_model::{List, Timestamp, Value};
 
-use super::elements::{Undecodable, each, whole};
+use super::elements::{Undecodable, each_into, whole};
 use super::tally::Tally;
 use crate::Severity;
 use crate::draft::Draft;
@@ -38,15 +38,15 @@ pub fn datadog(
     let text = numbers::quote_non_finite(&text);
     let text = whole(&text)?;
     writer.count_bytes(body.len());
-    let mut take = |object: &str| {
+    let mut take = |object: &str, out: &mut Batch| {
         let is_empty = object.strip_prefix('{').and_then(|rest| rest.strip_suffix('}'));
         if is_empty.is_none_or(|inside| !inside.trim().is_empty()) {
             read(object, time, writer, now, out, &mut tally);
         }
     };
     match text.starts_with('[') {
-        true => each(text, take)?,
-        false => take(text),
+        true => each_into(text, out, take)?,
+        false => take(text, out),
     }
     Ok(tally)
 }

@@ -7,10 +7,18 @@ use serde::Deserializer;
 use serde::de::{SeqAccess, Visitor};
 use serde_json::value::RawValue;
 
-/// The body is not JSON, or not the expected list. No events were created from it.
+use crate::Batch;
+use crate::limits::WHOLE_BATCH_BYTES_MAX;
+
+/// Why no event of a body may be stored.
 #[derive(Debug, thiserror::Error)]
-#[error("the body is not valid JSON for this protocol: {0}")]
-pub struct Undecodable(#[from] serde_json::Error);
+pub enum Undecodable {
+    /// It is not JSON, or not the expected list.
+    #[error("the body is not valid JSON for this protocol: {0}")]
+    Json(#[from] serde_json::Error),
+    #[error("the events of the body take more than {WHOLE_BATCH_BYTES_MAX} bytes; send fewer at once")]
+    TooLarge,
+}
 
 /// Validates a JSON body and returns it without surrounding whitespace.
 pub(crate) fn whole(body: &str) -> Result<&str, Undecodable> {
@@ -23,6 +31,21 @@ pub(crate) fn each<'t>(text: &'t str, element: impl FnMut(&'t str)) -> Result<()
     let mut json = serde_json::Deserializer::from_str(text);
     json.deserialize_seq(List(element))?;
     json.end()
+}
+
+/// Like [`each`], for elements that become events. An event can be much larger than its element.
+pub(crate) fn each_into(
+    text: &str,
+    out: &mut Batch,
+    mut write: impl FnMut(&str, &mut Batch),
+) -> Result<(), Undecodable> {
+    let has_room = |out: &Batch| out.waiting_bytes() <= WHOLE_BATCH_BYTES_MAX;
+    each(text, |element| {
+        if has_room(out) {
+            write(element, out);
+        }
+    })?;
+    if has_room(out) { Ok(()) } else { Err(Undecodable::TooLarge) }
 }
 
 struct List<F>(F);

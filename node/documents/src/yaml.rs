@@ -5,8 +5,25 @@ use vigil_model::tree::Place;
 
 use crate::Problem;
 
+/// Bytes of a text with one document: four times the largest that is stored as JSON.
+const ONE_DOCUMENT_BYTES_MAX: usize = 1024 * 1024;
+/// Estimated memory of a parsed stream.
+const PARSED_BYTES_MAX: usize = 768 * 1024 * 1024;
+
+/// Estimates the most memory that parsing can take, from the characters that may begin a map, a list or an item.
+fn parsed_bytes(text: &str) -> usize {
+    text.matches(['{', ':', '?']).count() * 1024 + text.matches(['[', ',', '-']).count() * 256
+}
+
+fn too_large(message: String) -> Problem {
+    Problem::Syntax { at: Place { line: 1, column: 1 }, message }
+}
+
 /// Parses a YAML stream into values, each with the place where it starts.
 pub(crate) fn read_all(text: &str) -> Result<Vec<(Place, Value)>, Problem> {
+    if parsed_bytes(text) > PARSED_BYTES_MAX {
+        return Err(too_large("the text has too many values; split it into several files".to_owned()));
+    }
     let stream = vigil_yaml::read_stream(text);
     if let Some(fault) = stream.faults.into_iter().next() {
         return Err(Problem::Syntax { at: fault.at, message: fault.message });
@@ -16,6 +33,9 @@ pub(crate) fn read_all(text: &str) -> Result<Vec<(Place, Value)>, Problem> {
 
 /// Parses a text with one YAML document.
 pub fn read_one(text: &str) -> Result<Value, Problem> {
+    if text.len() > ONE_DOCUMENT_BYTES_MAX {
+        return Err(too_large(format!("the text has more than {ONE_DOCUMENT_BYTES_MAX} bytes")));
+    }
     let mut documents = read_all(text)?.into_iter();
     let first = documents.next().map_or(Value::Null, |(_, value)| value);
     match documents.next() {

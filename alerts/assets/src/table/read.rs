@@ -9,7 +9,7 @@ use super::header::{Header, reader};
 use super::unescaped;
 use crate::asset::{LIST_SEPARATORS, network, quoted};
 use crate::entry::Digest;
-use crate::limits::{ASSETS_MAX, FILE_ERRORS_MAX};
+use crate::limits::{ASSETS_MAX, FILE_ERRORS_MAX, ROW_BYTES_MAX};
 use crate::{AssetError, Edit, Kind};
 
 /// The content of a file. It must not be imported if it has errors.
@@ -36,6 +36,8 @@ pub enum Problem {
     NoRows,
     #[error("a file has at most {ASSETS_MAX} assets")]
     TooManyRows,
+    #[error("a row has at most {ROW_BYTES_MAX} bytes")]
+    RowTooLong,
     #[error("a cell begins with a quote, but does not end with one")]
     UnclosedQuote,
     #[error("the row has more cells than the header; put quotes around a cell that contains {0:?}")]
@@ -50,6 +52,10 @@ pub enum Problem {
 pub fn read(bytes: &[u8], kind: Option<Kind>) -> Table {
     let mut table = Table::default();
     let Some(text) = table.decode(bytes) else { return table };
+    if let Some(lines_above) = text.lines().position(|line| line.len() > ROW_BYTES_MAX) {
+        table.refuse(lines_above + 1, Problem::RowTooLong);
+        return table;
+    }
     let Some(mut header) = Header::find(&text) else {
         table.refuse(1, Problem::NoHeader);
         return table;
@@ -102,16 +108,14 @@ impl Table {
 
     fn read_rows(&mut self, text: &str, header: &Header, usual_kind: Kind) {
         let below: String = text.split_inclusive('\n').skip(header.lines_above + 1).collect();
-        let stray_quote = stray_quote(below.as_bytes(), header.separator).map(|line| header.lines_above + 1 + line);
+        let malformed = first_malformed_row(below.as_bytes(), header.separator);
+        // From there on, nobody can tell where the rows are.
+        let sound = &below[..malformed.as_ref().map_or(below.len(), |row| row.start)];
         let mut comments = 0;
         // The line and the position among the edits of each asset.
         let mut seen: BTreeMap<Digest, (usize, usize)> = BTreeMap::new();
-        for record in reader(&below, header.separator).into_records().flatten() {
+        for record in reader(sound, header.separator).into_records().flatten() {
             let line = header.lines_above + 1 + line_of(&record, &below);
-            // From there on, nobody can tell where the rows are.
-            if stray_quote.is_some_and(|first| line >= first) {
-                break;
-            }
             let is_comment = record.get(0).is_some_and(|cell| cell.starts_with("# "));
             comments += usize::from(is_comment);
             if is_comment || is_filler(&record, header) {
@@ -138,8 +142,8 @@ impl Table {
                 }
             }
         }
-        if let Some(line) = stray_quote {
-            self.refuse(line, Problem::UnclosedQuote);
+        if let Some(MalformedRow { at, problem, .. }) = malformed {
+            self.refuse(header.lines_above + 1 + below[..at].split('\n').count(), problem);
         }
         if comments > 0 {
             self.warnings.push(format!("rows that begin with `# ` are skipped as comments: {comments}"));
@@ -147,20 +151,37 @@ impl Table {
     }
 }
 
-/// Returns the line of the first cell that begins with a quote and does not end with one. The parser would take all
-/// rows up to the next quote as a part of that cell.
-fn stray_quote(text: &[u8], separator: u8) -> Option<usize> {
+/// A row that the parser must not see.
+struct MalformedRow {
+    /// The offsets of the row and of its problem.
+    start: usize,
+    at: usize,
+    problem: Problem,
+}
+
+/// Finds the first row that is too long, or has a cell that begins with a quote and does not end with one. The parser
+/// would take all rows up to the next quote as a part of that cell.
+fn first_malformed_row(text: &[u8], separator: u8) -> Option<MalformedRow> {
     let ends_cell = |byte: &u8| *byte == separator || *byte == b'\n';
+    let offset = |rest: &[u8]| text.len() - rest.len();
+    let mut start = 0;
     let mut rest = text;
     while !rest.is_empty() {
         if let Some(quoted) = rest.strip_prefix(b"\"") {
             let is_at_end = |after: &&[u8]| after.iter().find(|byte| **byte != b' ').is_none_or(ends_cell);
             let Some(after) = after_closing_quote(quoted).filter(is_at_end) else {
-                return Some(text[..text.len() - rest.len()].split(|byte| *byte == b'\n').count());
+                return Some(MalformedRow { start, at: offset(rest), problem: Problem::UnclosedQuote });
             };
             rest = after;
         }
-        rest = &rest[rest.iter().position(ends_cell)? + 1..];
+        if offset(rest) - start > ROW_BYTES_MAX {
+            return Some(MalformedRow { start, at: start, problem: Problem::RowTooLong });
+        }
+        let cell;
+        (cell, rest) = rest.split_at(rest.iter().position(ends_cell)? + 1);
+        if cell.ends_with(b"\n") {
+            start = offset(rest);
+        }
     }
     None
 }

@@ -102,3 +102,11 @@ proptest! {
         prop_assert_eq!(read(&file, None).edits, [edit]);
     }
 }
+
+#[test]
+fn a_huge_row_is_refused_even_if_it_has_many_lines() {
+    for row in [",".repeat(300_000), ",,,,,,,\"\n\"".repeat(30_000)] {
+        let table = super::read(format!("name\ndb1\n{row}").as_bytes(), None);
+        assert_eq!(table.errors, [(3, super::Problem::RowTooLong)]);
+    }
+}

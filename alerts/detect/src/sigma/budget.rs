@@ -35,7 +35,7 @@ impl TestBudget {
 /// Collects the filters, failing as soon as they exceed the budget.
 pub(super) fn gathered(filters: impl Iterator<Item = Result<Filter>>, at: Place) -> Result<Vec<Filter>> {
     let mut room = TestBudget::default();
-    filters.map(|filter| filter.and_then(|filter| room.take(tests(&filter), at).map(|()| filter))).collect()
+    filters.map(|filter| filter.and_then(|filter| room.take(weight(&filter), at).map(|()| filter))).collect()
 }
 
 /// Counts the tests of a filter. A regular expression counts as several, according to its memory use.

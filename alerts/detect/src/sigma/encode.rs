@@ -5,6 +5,7 @@ use vigil_query::{Glob, GlobPart};
 
 use super::modifiers::Change;
 use super::value_error::ValueError;
+use crate::limits::EXPANDED_BYTES_MAX;
 
 type Result<T> = std::result::Result<T, ValueError>;
 
@@ -33,14 +34,15 @@ pub(super) fn refuse_placeholders(text: &str) -> Result<()> {
 pub(super) fn changed(text: &str, changes: &[Change]) -> Result<Vec<Glob>> {
     let mut held = vec![Intermediate::Text(Glob::new(text))];
     for change in changes {
-        held = held
-            .into_iter()
-            .map(|one| one.changed(*change))
-            .collect::<Result<Vec<_>>>()?
-            .into_iter()
-            .flatten()
-            .collect();
-        bounded(held.len())?;
+        let mut next = Vec::new();
+        let mut bytes = 0;
+        for one in held {
+            let variants = one.changed(*change)?;
+            bytes += variants.iter().map(Intermediate::size).sum::<usize>();
+            next.extend(variants);
+            bounded(next.len(), bytes)?;
+        }
+        held = next;
     }
     let text = |held| match held {
         Intermediate::Text(glob) => Ok(glob),
@@ -49,11 +51,26 @@ pub(super) fn changed(text: &str, changes: &[Change]) -> Result<Vec<Glob>> {
     held.into_iter().map(text).collect()
 }
 
-fn bounded(texts: usize) -> Result<()> {
-    if texts <= TEXTS_MAX { Ok(()) } else { Err(ValueError::TooManyTexts) }
+fn bounded(texts: usize, bytes: usize) -> Result<()> {
+    if texts > TEXTS_MAX {
+        return Err(ValueError::TooManyTexts);
+    }
+    if bytes > EXPANDED_BYTES_MAX { Err(ValueError::TooManyBytes) } else { Ok(()) }
+}
+
+fn glob_size(glob: &Glob) -> usize {
+    let text_bytes = |part: &GlobPart| if let GlobPart::Text(text) = part { text.len() } else { 0 };
+    glob.parts().iter().map(|part| size_of::<GlobPart>() + text_bytes(part)).sum()
 }
 
 impl Intermediate {
+    fn size(&self) -> usize {
+        match self {
+            Intermediate::Text(glob) => glob_size(glob),
+            Intermediate::Bytes(bytes) => bytes.len(),
+        }
+    }
+
     fn changed(self, change: Change) -> Result<Vec<Intermediate>> {
         Ok(match change {
             Change::Expand => vec![self],
@@ -113,7 +130,8 @@ fn with_dashes(glob: &Glob) -> Result<Vec<Glob>> {
         };
         let mut from = 0;
         for at in dashes(text) {
-            bounded(found.len() * DASHES.len())?;
+            let variants = found.len() * DASHES.len();
+            bounded(variants, variants * glob_size(glob))?;
             let with = |glob: Glob| DASHES.map(|dash| with_text(with_text(glob.clone(), &text[from..at]), dash));
             found = found.into_iter().flat_map(with).collect();
             from = at + 1;

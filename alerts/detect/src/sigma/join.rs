@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use vigil_model::Hash;
 use vigil_model::tree::{Fault, Place};
 
-use super::budget::tests;
+use super::budget::weight;
 use super::correlation::Correlated;
 use super::detection::Detected;
 use super::filter::Filtering;
 use super::head::Head;
 use super::{Body, Document};
+use crate::limits::CORRELATION_DEPTH_MAX;
 use crate::{Correlation, Match, Rule, RuleKind};
 
 type Refuse<'r> = &'r mut dyn FnMut(&str, Fault);
@@ -98,7 +99,7 @@ impl Joining {
             Some(rules) => rules.len(),
             None => self.parts.iter().filter(|part| part.takes(filter)).count(),
         };
-        let Some(room) = self.room.checked_sub(copies.saturating_mul(tests(&filter.filter))) else {
+        let Some(room) = self.room.checked_sub(copies.saturating_mul(weight(&filter.filter))) else {
             let message = format!("filter `{}` is not applied: {copies} rules with it have too many tests", head.title);
             return refuse(text, Fault { at: head.at, message });
         };
@@ -118,12 +119,12 @@ impl Joining {
         }
     }
 
-    /// Rejects correlations that depend on missing rules or on themselves.
+    /// Rejects correlations that depend on missing rules, on themselves or on too long a chain of others.
     fn drop_unfounded(&mut self, refuse: Refuse<'_>) {
         let mut founded: BTreeSet<String> = BTreeSet::new();
-        loop {
-            let before = founded.len();
-            for (id, at) in &self.ids {
+        for _ in 0..=CORRELATION_DEPTH_MAX {
+            let mut level = Vec::new();
+            for (id, at) in self.ids.iter().filter(|(id, _)| !founded.contains(*id)) {
                 let stands = match &self.parts[*at].kind {
                     Kind::Detection(_) => true,
                     Kind::Correlation(parsed) => parsed
@@ -132,19 +133,21 @@ impl Joining {
                         .all(|(called, at)| self.find(called, *at).is_ok_and(|rule| founded.contains(&rule))),
                 };
                 if stands {
-                    founded.insert(id.clone());
+                    level.push(id.clone());
                 }
             }
-            if founded.len() == before {
+            if level.is_empty() {
                 break;
             }
+            founded.extend(level);
         }
         for part in &self.parts {
             if let Kind::Correlation(parsed) = &part.kind
                 && !founded.contains(part.id())
             {
                 let missing = parsed.rules.iter().find_map(|(called, at)| self.find(called, *at).err());
-                let message = "its rules were rejected, or depend on this one".to_owned();
+                let message =
+                    format!("its rules were rejected, depend on this one, or nest deeper than {CORRELATION_DEPTH_MAX}");
                 refuse(&part.text, missing.unwrap_or(Fault { at: part.head.at, message }));
             }
         }

@@ -59,8 +59,8 @@ impl Document {
     /// Returns the number of tests in the document.
     pub(crate) fn tests(&self) -> usize {
         match &self.body {
-            Body::Detection(detected) => tests(&detected.filter),
-            Body::Filter(filtering) => tests(&filtering.filter),
+            Body::Detection(detected) => budget::weight(&detected.filter),
+            Body::Filter(filtering) => budget::weight(&filtering.filter),
             Body::Correlation(_) => 0,
         }
     }

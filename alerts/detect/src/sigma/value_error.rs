@@ -5,6 +5,7 @@ use std::num::ParseIntError;
 use vigil_query::BadPattern;
 
 use super::encode::TEXTS_MAX;
+use crate::limits::EXPANDED_BYTES_MAX;
 
 /// Why a value cannot become a filter under its modifiers.
 #[derive(Debug, thiserror::Error)]
@@ -17,6 +18,8 @@ pub(super) enum ValueError {
     Utf16Twice,
     #[error("this value expands to more than {TEXTS_MAX} texts")]
     TooManyTexts,
+    #[error("this value expands to more than {EXPANDED_BYTES_MAX} bytes")]
+    TooManyBytes,
     #[error("`windash` must come before encoding modifiers")]
     WindashAfterEncoding,
     #[error("too short for `base64offset`: no part of its encoding is the same at every offset")]

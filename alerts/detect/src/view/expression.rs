@@ -86,9 +86,9 @@ impl Expression {
             ("words", Some(of), None, _) => Words(of.into()),
             ("after", Some(of), Some(Text(mark)), None) => After(of.into(), mark),
             ("split", Some(of), Some(Text(mark)), None) => Split(of.into(), mark),
-            ("sub", Some(of), Some(Text(regex)), Some(Text(to))) => Sub(of.into(), Pattern::new(&regex).ok()?, to),
+            ("sub", Some(of), Some(Text(regex)), Some(Text(to))) => Sub(of.into(), Pattern::built_in(&regex).ok()?, to),
             ("replace", Some(of), Some(Text(regex)), Some(Text(to))) => {
-                Replace(of.into(), Pattern::new(&regex).ok()?, to)
+                Replace(of.into(), Pattern::built_in(&regex).ok()?, to)
             }
             _ => return None,
         })

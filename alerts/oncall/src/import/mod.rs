@@ -15,7 +15,7 @@ use vigil_model::Timestamp;
 use vigil_model::zone::Zone;
 
 use self::objects::Objects;
-use crate::limits::{IMPORT_BYTES_MAX, PAST_DAYS_KEPT};
+use crate::limits::{IMPORT_BYTES_MAX, IMPORT_VALUES_MAX, PAST_DAYS_KEPT};
 use crate::time::plus_days;
 use crate::{Invalid, Schedule, ScheduleError};
 
@@ -48,6 +48,8 @@ pub enum ImportError {
     UnknownFormat,
     #[error("the files have more than {IMPORT_BYTES_MAX} bytes")]
     TooLarge,
+    #[error("the files have more than {IMPORT_VALUES_MAX} values")]
+    TooManyValues,
     #[error("line {line}: {problem}")]
     Calendar { line: usize, problem: &'static str },
     #[error("{place}: {reason}")]
@@ -74,7 +76,12 @@ pub fn import(files: &[&str], options: &Options) -> Result<Imported, ImportError
         return Err(ImportError::TooLarge);
     }
     let files: Vec<&str> = files.iter().map(|file| file.trim_start_matches('\u{feff}')).collect();
-    let draft = if files.iter().all(|file| ical::is_calendar(file)) {
+    let are_calendars = files.iter().all(|file| ical::is_calendar(file));
+    let value_starts: &[char] = if are_calendars { &['\n', ';'] } else { &[',', '[', '{'] };
+    if files.iter().map(|file| file.matches(value_starts).count()).sum::<usize>() > IMPORT_VALUES_MAX {
+        return Err(ImportError::TooManyValues);
+    }
+    let draft = if are_calendars {
         ical::read(&files, options)?
     } else {
         let objects = Objects::parse(&files)?;

@@ -1,5 +1,6 @@
 //! Renders the title and text of a notification, with the default wording or an operator's template.
 
+mod bounds;
 mod context;
 mod defaults;
 
@@ -8,6 +9,7 @@ use std::fmt;
 use minijinja::Environment;
 use vigil_model::tree::Options;
 
+pub use self::bounds::Excess;
 pub use self::context::of as variables;
 use crate::Notice;
 use crate::channel::text::{clip, one_line, plain};
@@ -96,6 +98,8 @@ pub fn environment() -> Environment<'static> {
     let mut environment = Environment::new();
     environment.set_auto_escape_callback(|_| minijinja::AutoEscape::None);
     environment.set_fuel(Some(TEMPLATE_FUEL));
+    // A namespace can be made to contain itself.
+    environment.remove_global("namespace");
     environment
 }
 
@@ -104,21 +108,26 @@ pub fn environment() -> Environment<'static> {
 pub enum TemplateError {
     #[error("{}", describe(.0))]
     Invalid(#[from] minijinja::Error),
+    #[error(transparent)]
+    Excess(#[from] Excess),
     #[error("there is no `{name}`; {hint}")]
     UnknownVariable { name: String, hint: String },
 }
 
 /// Adds a template after checking that it parses, uses only known variables and renders a sample.
 fn add(environment: &mut Environment<'static>, part: &'static str, source: &str) -> Result<(), TemplateError> {
+    check(source, &[])?;
     environment.add_template_owned(part, source.to_owned())?;
-    let template = environment.get_template(part).expect("it was added");
-    check_variables(&template, &[])?;
-    template.render(context::sample())?;
+    environment.get_template(part)?.render(context::sample())?;
     Ok(())
 }
 
-/// Checks that a template uses only the variables of a notification, and `others`.
-pub fn check_variables(template: &minijinja::Template<'_, '_>, others: &[&'static str]) -> Result<(), TemplateError> {
+/// Checks that a template is within the limits, parses, and uses only the variables of a notification and `others`. No
+/// template may reach an [`environment`] without this.
+pub fn check(source: &str, others: &[&'static str]) -> Result<(), TemplateError> {
+    bounds::check(source)?;
+    let environment = environment();
+    let template = environment.template_from_str(source)?;
     let known = [&context::NAMES, others].concat();
     let unknown = template.undeclared_variables(false).into_iter().filter(|name| !known.contains(&&**name));
     let Some(name) = unknown.filter(|name| name != "range" && name != "dict").min() else { return Ok(()) };

@@ -9,10 +9,13 @@ use vigil_promql::{LabelSet, METRIC_NAME, Query, SyntaxError, ValueType, parse_s
 
 use super::template::Template;
 use super::{Alerting, Group, RECEIPT, Rule};
-use crate::limits::{RULE_DURATIONS_MS, RULE_INTERVALS_MS, RULE_PAIRS_MAX};
+use crate::limits::{RULE_DURATIONS_MS, RULE_INTERVALS_MS, RULE_PAIRS_MAX, RULES_BYTES_MAX};
 use crate::scrape::turns::LEASE_METRIC;
 
 const DEFAULT_INTERVAL_MS: i64 = 60_000;
+/// The memory of a parsed template without its text, and of a node in the tree of a template or an expression.
+const TEMPLATE_BYTES: usize = 4_096;
+const NODE_BYTES: usize = 128;
 
 /// What a file contains.
 #[derive(Debug, Default)]
@@ -22,6 +25,8 @@ pub struct ReadFile {
     pub faults: Vec<Fault>,
     /// What is valid, but will not work as in Prometheus.
     pub warnings: Vec<Fault>,
+    /// The estimated memory of these rules and of the earlier ones.
+    pub bytes: usize,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -43,9 +48,9 @@ struct Pair<'t> {
 
 type Pairs<'t> = BTreeMap<&'t str, Pair<'t>>;
 
-/// Reads the maps with the key `groups` of one file.
-pub fn read_file(file: &str, documents: &[Node]) -> ReadFile {
-    let mut read = ReadFile::default();
+/// Reads the maps with the key `groups` of one file, after rules that take `earlier_bytes`.
+pub fn read_file(file: &str, documents: &[Node], earlier_bytes: usize) -> ReadFile {
+    let mut read = ReadFile { bytes: earlier_bytes, ..ReadFile::default() };
     let mut names = BTreeSet::new();
     for document in documents {
         let mut options = Options::of(document, "a rule file", &mut read.faults);
@@ -66,6 +71,7 @@ pub fn read_file(file: &str, documents: &[Node]) -> ReadFile {
     }
     if !read.faults.is_empty() {
         read.groups.clear();
+        read.bytes = earlier_bytes;
     }
     read
 }
@@ -88,11 +94,34 @@ fn read_group(file: &str, node: &Node, read: &mut ReadFile) -> Option<Group> {
         limit: limit.and_then(|limit| usize::try_from(limit).ok()).filter(|limit| *limit > 0),
         rules: Vec::new(),
     };
+    // Each rule gets its own copy of them.
+    let label_bytes: usize = labels.iter().map(|(name, pair)| name.len() + parsed_bytes(pair.text)).sum();
     for node in nodes {
+        read.bytes += label_bytes + rule_bytes(node);
+        if read.bytes > RULES_BYTES_MAX {
+            let message = "all metric rules together would be too large: remove some first".to_owned();
+            read.faults.push(Fault { at: node.at, message });
+            return None;
+        }
         let rule = read_rule(node, &group, &labels, read);
         group.rules.extend(rule);
     }
     Some(group)
+}
+
+/// Estimates the memory of a rule before it is parsed.
+fn rule_bytes(node: &Node) -> usize {
+    match &node.content {
+        Content::Scalar(text) => parsed_bytes(text),
+        Content::Map(entries) => entries.iter().map(|entry| entry.key.len() + rule_bytes(&entry.value)).sum(),
+        Content::List(_) | Content::Nothing => 0,
+    }
+}
+
+fn parsed_bytes(text: &str) -> usize {
+    let nodes = 1 + text.bytes().filter(u8::is_ascii_punctuation).count();
+    let of_template = if text.contains("{{") { TEMPLATE_BYTES } else { 0 };
+    of_template + nodes * NODE_BYTES + 3 * text.len()
 }
 
 fn read_rule(node: &Node, group: &Group, group_labels: &Pairs<'_>, read: &mut ReadFile) -> Option<Rule> {

@@ -16,7 +16,7 @@ use crate::query::TimeSpan;
 fn read(text: &str) -> ReadFile {
     let (documents, faults) = vigil_yaml::read_all(text);
     assert_eq!(faults, []);
-    read_file("f", &documents)
+    read_file("f", &documents, 0)
 }
 
 fn rule(yaml: &str) -> Rule {
@@ -126,6 +126,19 @@ fn a_template_cannot_exhaust_the_node() {
     let looping = expand("{{ range 100000 }}{{ range 100000 }}{{ end }}{{ end }}", 0.0);
     assert!(looping.starts_with("<error expanding template"), "{looping}");
     assert_eq!(expand("{{ printf \"%100000d\" 1 }}", 0.0).len(), 4_096);
+    let hoarding = expand(&"{{ $x := printf \"%60000d\" 1 }}".repeat(1_000), 0.0);
+    assert!(hoarding.contains("too much work"), "{hoarding}");
+    let compiling = expand("{{ range 999 }}{{ match \"a\" \"\" }}{{ end }}", 0.0);
+    assert!(compiling.contains("too much work"), "{compiling}");
+}
+
+#[test]
+fn a_long_chain_of_branches_is_refused_before_it_is_parsed() {
+    for keyword in ["if", "with"] {
+        let chain = |length| ["{{K 0}}", &"{{else K 0}}".repeat(length), "{{end}}"].concat().replace('K', keyword);
+        assert!(Template::parse(&chain(256)).is_ok());
+        assert!(Template::parse(&chain(4_000)).unwrap_err().to_string().contains("256 branches"));
+    }
 }
 
 #[test]

@@ -3,7 +3,7 @@
 mod expression;
 mod filter;
 mod glob;
-mod pattern;
+pub(crate) mod pattern;
 
 use serde::{Deserialize, Serialize};
 use vigil_model::Timestamp;

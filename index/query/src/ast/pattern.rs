@@ -6,6 +6,7 @@ use regex_syntax::hir::{Class, Hir, HirKind};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use crate::limits::{QUERY_DEPTH_MAX, REGEX_BYTES_MAX};
+use crate::{RegexBudget, charge_regex};
 
 /// A compiled regular expression. Matching takes linear time for any pattern.
 #[derive(Clone, Debug)]
@@ -29,10 +30,10 @@ pub struct BadPattern {
 impl Pattern {
     /// Compiles a pattern. [`REGEX_BYTES_MAX`] limits the compiled size.
     pub fn new(text: &str) -> Result<Pattern, BadPattern> {
-        parsed(text)?;
+        let cache_bytes = charge_regex(text)?;
         let nest = QUERY_DEPTH_MAX as u32;
         let mut builder = regex::RegexBuilder::new(text);
-        builder.size_limit(REGEX_BYTES_MAX).dfa_size_limit(REGEX_BYTES_MAX).nest_limit(nest);
+        builder.size_limit(REGEX_BYTES_MAX).dfa_size_limit(cache_bytes).nest_limit(nest);
         match builder.build() {
             Ok(regex) => Ok(Pattern { text: text.to_owned(), regex }),
             Err(_) => Err(BadPattern {
@@ -41,6 +42,11 @@ impl Pattern {
                 is_too_large: true,
             }),
         }
+    }
+
+    /// Compiles one of Vigil's own patterns, which must not fail because a user has spent the [`RegexBudget`].
+    pub fn built_in(text: &str) -> Result<Pattern, BadPattern> {
+        RegexBudget::of_rules().cover(|| Pattern::new(text))
     }
 
     /// Compiles a pattern that is anchored at both ends.
@@ -92,7 +98,7 @@ impl<'de> Deserialize<'de> for Pattern {
     }
 }
 
-fn parsed(text: &str) -> Result<Hir, BadPattern> {
+pub(crate) fn parsed(text: &str) -> Result<Hir, BadPattern> {
     let mut parser = regex_syntax::ParserBuilder::new().nest_limit(QUERY_DEPTH_MAX as u32).build();
     parser.parse(text).map_err(|error| match error {
         regex_syntax::Error::Parse(error) => bad(error.kind(), error.span()),
@@ -101,7 +107,7 @@ fn parsed(text: &str) -> Result<Hir, BadPattern> {
     })
 }
 
-fn states(tree: &Hir) -> usize {
+pub(crate) fn states(tree: &Hir) -> usize {
     match tree.kind() {
         HirKind::Empty | HirKind::Look(_) | HirKind::Class(Class::Bytes(_)) => 1,
         HirKind::Literal(literal) => literal.0.len(),

@@ -89,5 +89,5 @@ pub(crate) fn spelled_as(scale: Scale, spellings: Vec<String>) -> FieldTest {
         Scale::Line if !spellings.is_empty() => format!(r"^\{{(?:[^{{]*,)?{LINE_KEY}(?:{choice})[,}}]"),
         _ => return FieldTest::In(Set::Values(spellings)),
     };
-    FieldTest::Regex(Pattern::new(&expression).expect("levels are plain words"))
+    FieldTest::Regex(Pattern::built_in(&expression).expect("levels are plain words"))
 }

@@ -13,7 +13,7 @@ mod write;
 use serde_json::Value;
 use vigil_model::Timestamp;
 
-use crate::limits::QUERY_BYTES_MAX;
+use crate::limits::{PIPES_MAX, QUERY_BYTES_MAX};
 use crate::parse::Parser;
 use crate::{Number, ParseError, Query, TimeRange};
 use crate::{columns, period};
@@ -63,6 +63,9 @@ fn query(node: &Node<'_>) -> Result<Query> {
     let mut pipes = Vec::new();
     for node in object.get("pipes").map_or(Ok(Vec::new()), |node| node.list())? {
         pipes.extend(pipe::checked(&node)?);
+        if pipes.len() > PIPES_MAX {
+            return node.fail(format!("more than {PIPES_MAX} pipes"), "join some of them");
+        }
     }
     columns::resolve(&mut pipes);
     let requested = object.get("time").map_or(Ok(TimeRange::ALL), |node| time_range(&node))?;

@@ -6,6 +6,7 @@ use vigil_model::nearest;
 
 use super::{PIPES, Read, functions, stats};
 use crate::error::shown;
+use crate::limits::PIPES_MAX;
 use crate::other_languages::{Place, written_here};
 use crate::parse::{Parser, Result, ends_name, is_quote};
 use crate::{Case, FieldTest, Filter, ParseError, Pattern, Pipe, columns};
@@ -21,7 +22,10 @@ impl Parser<'_> {
             self.skip_space();
             let bar = self.here();
             if self.eat("|") {
-                self.pipe(bar, &mut pipes)?;
+                self.pipe(bar.clone(), &mut pipes)?;
+                if pipes.len() > PIPES_MAX {
+                    return self.fail(bar, format!("more than {PIPES_MAX} pipes"), "join some of them");
+                }
             } else if matches!(self.peek(), None | Some(')')) {
                 columns::resolve(&mut pipes);
                 return Ok(pipes);

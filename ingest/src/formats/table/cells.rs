@@ -10,6 +10,8 @@ use std::borrow::Cow;
 
 use vigil_model::Value;
 
+use crate::limits::TABLE_COLUMNS_MAX;
+
 /// A cell without its quotes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Cell<'t> {
@@ -18,11 +20,15 @@ pub(super) struct Cell<'t> {
 }
 
 /// Splits a row into trimmed cells, with doubled quotes as escapes (RFC 4180). Text after a closing quote belongs to
-/// its cell.
+/// its cell. What follows [`TABLE_COLUMNS_MAX`] cells is kept as one more.
 pub(super) fn cells(row: &str, separator: u8) -> Vec<Cell<'_>> {
     let mut cells = Vec::new();
     let mut rest = Some(row);
     while let Some(text) = rest {
+        if cells.len() == TABLE_COLUMNS_MAX {
+            cells.push(Cell { text: text.into(), quoted: false });
+            break;
+        }
         // Some writers put a space after the separator.
         let (cell, after) = match text.trim_start_matches(' ').strip_prefix('"') {
             Some(inner) => quoted(inner, separator),

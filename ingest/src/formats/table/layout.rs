@@ -6,6 +6,7 @@
 //! time.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use vigil_model::{Timestamp, Value};
 
@@ -235,11 +236,13 @@ fn width(rows: &[Vec<Cell<'_>>]) -> usize {
 /// Returns the column names of a header row, numbering empty and duplicate ones.
 fn names(row: &[Cell<'_>]) -> Vec<String> {
     let mut names: Vec<String> = Vec::with_capacity(row.len());
+    let mut known = BTreeSet::new();
     for (n, cell) in row.iter().enumerate() {
         let name = cell.text.trim_start_matches('\u{feff}').trim();
         let name = if name.is_empty() { Cow::Owned(format!("column {}", n + 1)) } else { name.into() };
-        let is_duplicate = names.iter().any(|known| *known == name);
-        names.push(if is_duplicate { format!("{name} {}", n + 1) } else { name.into_owned() });
+        let name = if known.contains(&*name) { format!("{name} {}", n + 1) } else { name.into_owned() };
+        known.insert(name.clone());
+        names.push(name);
     }
     names
 }

@@ -44,7 +44,7 @@ static NORMALISE: LazyLock<Arc<Pipeline>> = LazyLock::new(|| {
 
 /// Returns a filter for stored events whose message may be an unparsed line.
 pub fn unread() -> Filter {
-    let pattern = Pattern::new(&format!("^({})", LINE_PREFIXES.join("|"))).expect("the pattern is valid");
+    let pattern = Pattern::built_in(&format!("^({})", LINE_PREFIXES.join("|"))).expect("the pattern is valid");
     let unparsed = PARSED.iter().map(|name| Filter::field(name, FieldTest::Exists).negated());
     unparsed.fold(Filter::All, Filter::and).and(Filter::field(MESSAGE, FieldTest::Regex(pattern))).with_literal_fields()
 }

@@ -95,6 +95,12 @@ impl Alerts {
         Some(format!("rules with `{feature}`, such as {rule}, miss all events of {names}; upgrade Vigil there"))
     }
 
+    fn set_aside_warning(&self) -> Option<String> {
+        let names = self.context.rules.active().borrow().set_aside.clone();
+        let first = names.first()?;
+        Some(format!("active rules that this node has set aside: {}; `vigil rules show {first}` says why", names.len()))
+    }
+
     fn newer_duration_warning(&self) -> Option<String> {
         let AlertContext { rows, members, rules, .. } = &self.context;
         let rule = rules.active().borrow().with_newer_duration.clone()?;
@@ -161,6 +167,7 @@ impl Subsystem for Alerts {
         let overflow = &self.context.state.overflow;
         status.warnings.extend(overflow.warnings());
         status.warnings.extend(self.outdated_member_warning());
+        status.warnings.extend(self.set_aside_warning());
         status.warnings.extend(self.newer_duration_warning());
         status.warnings.extend(self.context.state.alerting.warnings());
         status.warnings.extend(self.escalation_warning());

@@ -115,8 +115,8 @@ id: i\ncorrelation: {type: event_count, rules: [failed], timespan: 1h, condition
             rules.yml:34:14: `condition` must name a `percentile`, from 0 to 100
             rules.yml:37:77: `more` is not a comparison; expected one of eq, neq, lt, lte, gt, gte
             rules.yml:13:39: there is no rule `nobody`
-            rules.yml:15:1: its rules were rejected, or depend on this one
-            rules.yml:18:1: its rules were rejected, or depend on this one
+            rules.yml:15:1: its rules were rejected, depend on this one, or nest deeper than 32
+            rules.yml:18:1: its rules were rejected, depend on this one, or nest deeper than 32
         "#]],
     );
 }

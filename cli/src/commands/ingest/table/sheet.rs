@@ -2,12 +2,15 @@
 
 use std::io::{self, Read, Seek};
 
-use calamine::{Data, ExcelDateTime, Range, Reader, SheetVisible, Xlsx};
+use calamine::{Cell, Data, DataRef, ExcelDateTime, Range, Reader, SheetVisible, Xlsx};
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Pipeline};
 use vigil_model::Class;
 
 /// Bytes of a sheet that show whether its rows have times.
 const SAMPLE_BYTES: usize = 64 * 1024;
+
+/// Empty cells in the rectangle around the content of a sheet. They take memory, but no room in the file.
+const EMPTY_CELLS_MAX: u64 = 30_000_000;
 
 /// The sheet that is read.
 #[derive(Default)]
@@ -38,7 +41,7 @@ pub(super) fn read(file: impl Read + Seek, wanted: Option<&str>) -> io::Result<O
     let mut filled = Vec::new();
     let mut best: Option<(Rank, &str, Vec<u8>)> = None;
     for sheet in candidates.iter().filter(|sheet| sheet.typ == calamine::SheetType::WorkSheet) {
-        let cells = book.worksheet_range(&sheet.name).map_err(io::Error::other)?;
+        let cells = read_cells(&mut book, &sheet.name)?;
         if cells.is_empty() {
             continue;
         }
@@ -57,6 +60,26 @@ pub(super) fn read(file: impl Read + Seek, wanted: Option<&str>) -> io::Result<O
     filled.retain(|other| *other != name);
     let note = format!("reading the sheet {name:?}, not {filled:?}; `vigil ingest --sheet` names another");
     Ok(Some(Sheet { csv, note: (!filled.is_empty()).then_some(note) }))
+}
+
+fn read_cells(book: &mut Xlsx<impl Read + Seek>, sheet: &str) -> io::Result<Range<Data>> {
+    let mut reader = book.worksheet_cells_reader(sheet).map_err(io::Error::other)?;
+    let mut cells = Vec::new();
+    while let Some(cell) = reader.next_cell().map_err(io::Error::other)? {
+        if *cell.get_value() != DataRef::Empty {
+            cells.push(Cell::new(cell.get_position(), Data::from(cell.get_value().clone())));
+        }
+    }
+    let extent = |axis: fn((u32, u32)) -> u32| {
+        let positions = || cells.iter().map(|cell| u64::from(axis(cell.get_position())));
+        positions().max().zip(positions().min()).map_or(0, |(last, first)| last - first + 1)
+    };
+    let area = extent(|(row, _)| row).saturating_mul(extent(|(_, column)| column));
+    if area > cells.len() as u64 + EMPTY_CELLS_MAX {
+        let why = format!("the sheet {sheet:?} spans over {EMPTY_CELLS_MAX} empty cells; save it as CSV");
+        return Err(io::Error::other(why));
+    }
+    Range::from_sparse(cells).map_err(io::Error::other)
 }
 
 /// Whether most rows have a time. A cover may have a single date.

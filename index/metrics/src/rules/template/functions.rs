@@ -1,13 +1,15 @@
 //! The functions that Prometheus adds to Go's templates.
 
 use std::net::IpAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use gotmpl::{Template, TemplateError, ToValue, Value};
-use regex::Regex;
+use regex::{Regex, RegexBuilder};
 use vigil_promql::parse_seconds;
 
 use super::humanize;
-use crate::limits::TEMPLATE_ARGUMENT_BYTES_MAX;
+use crate::limits::{TEMPLATE_ARGUMENT_BYTES_MAX, TEMPLATE_REGEX_BYTES_MAX, TEMPLATE_STEPS_MAX};
 
 type Outcome = Result<Value, TemplateError>;
 type Function = fn(&[Value]) -> Outcome;
@@ -16,6 +18,11 @@ type Function = fn(&[Value]) -> Outcome;
 const GROWING: [&str; 6] = ["print", "printf", "println", "html", "js", "urlquery"];
 /// Verbs in a format of `printf`, each of which may ask for a width of a megabyte.
 const VERBS_MAX: usize = 32;
+/// The functions that compile a regular expression, and the steps that this counts as.
+const COMPILING: [&str; 2] = ["match", "reReplaceAll"];
+const STEPS_TO_COMPILE: usize = 100;
+/// A result counts as one more step for this many bytes, since a variable can keep it.
+const BYTES_PER_STEP: usize = 256;
 
 const FUNCTIONS: &[(&str, Function)] = &[
     ("humanize", |args| Ok(humanize::decimal(number(args)?).to_value())),
@@ -47,13 +54,33 @@ const FUNCTIONS: &[(&str, Function)] = &[
     ("value", |_| Ok(Value::Float(f64::NAN))),
 ];
 
+/// Counts the steps of the functions in the current expansion. One template is expanded by one thread at a time.
+#[derive(Clone, Default)]
+pub(super) struct Budget(Arc<AtomicUsize>);
+
+impl Budget {
+    pub(super) fn renew(&self) {
+        self.0.store(0, Ordering::Relaxed);
+    }
+
+    /// Charges for a call of the function `name`, and passes its result on.
+    fn charge(&self, name: &str, result: Value) -> Outcome {
+        let of_call = if COMPILING.contains(&name) { STEPS_TO_COMPILE } else { 1 };
+        let steps = of_call + size(&result) / BYTES_PER_STEP;
+        let spent = self.0.fetch_add(steps, Ordering::Relaxed) + steps;
+        if spent > TEMPLATE_STEPS_MAX { Err(failure("its functions do too much work")) } else { Ok(result) }
+    }
+}
+
 /// Adds the functions. All of them refuse long arguments, or a few nested calls could exhaust the memory.
-pub(super) fn add_to(mut template: Template) -> Template {
+pub(super) fn add_to(mut template: Template, budget: &Budget) -> Template {
     for (name, function) in FUNCTIONS {
-        template = template.func(name, move |args| function(checked(args)?));
+        let budget = budget.clone();
+        template = template.func(name, move |args| budget.charge(name, function(checked(args)?)?));
     }
     for name in GROWING {
-        template = template.func(name, move |args| call_builtin(name, checked(args)?));
+        let budget = budget.clone();
+        template = template.func(name, move |args| budget.charge(name, call_builtin(name, checked(args)?)?));
     }
     template
 }
@@ -105,7 +132,10 @@ fn number(args: &[Value]) -> Result<f64, TemplateError> {
 }
 
 fn regex(args: &[Value]) -> Result<Regex, TemplateError> {
-    Regex::new(text(args, 0)?).map_err(|error| failure(&error.to_string()))
+    let expression = text(args, 0)?;
+    vigil_query::charge_regex(expression).map_err(|bad| failure(&bad.message))?;
+    let compiled = RegexBuilder::new(expression).size_limit(TEMPLATE_REGEX_BYTES_MAX).build();
+    compiled.map_err(|error| failure(&error.to_string()))
 }
 
 fn replace_all(args: &[Value]) -> Outcome {

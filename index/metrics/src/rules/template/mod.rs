@@ -13,7 +13,8 @@ use vigil_promql::LabelSet;
 use vigil_respond::alerts::truncated;
 use vigil_respond::limits::ALERT_TEXT_BYTES_MAX;
 
-use crate::limits::TEMPLATE_ITERATIONS_MAX;
+use self::functions::Budget;
+use crate::limits::{TEMPLATE_BRANCHES_MAX, TEMPLATE_BYTES_MAX, TEMPLATE_ITERATIONS_MAX};
 
 const VARIABLES: &str = "{{$labels := .Labels}}{{$value := .Value}}\
                          {{$externalLabels := .ExternalLabels}}{{$externalURL := .ExternalURL}}";
@@ -31,6 +32,7 @@ pub(super) struct Template {
     parsed: Option<gotmpl::Template>,
     /// Those that are missing from a series must expand to nothing.
     named_labels: Vec<String>,
+    budget: Budget,
 }
 
 /// What a template is expanded with.
@@ -45,6 +47,10 @@ pub(super) enum TemplateError {
     Invalid(GoError),
     #[error("a template cannot define other templates")]
     Defines,
+    #[error("a template has at most {TEMPLATE_BYTES_MAX} bytes")]
+    TooLong,
+    #[error("a template has at most {TEMPLATE_BRANCHES_MAX} branches with `else`")]
+    TooManyBranches,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -57,11 +63,20 @@ pub(super) enum TemplateWarning {
 
 impl Template {
     pub(super) fn parse(text: &str) -> Result<Template, TemplateError> {
-        let mut template = Template { text: text.to_owned(), parsed: None, named_labels: Vec::new() };
+        let mut template =
+            Template { text: text.to_owned(), parsed: None, named_labels: Vec::new(), budget: Budget::default() };
         if !text.contains("{{") {
             return Ok(template);
         }
-        let blank = functions::add_to(gotmpl::Template::new("")).max_range_iters(TEMPLATE_ITERATIONS_MAX);
+        if text.len() > TEMPLATE_BYTES_MAX {
+            return Err(TemplateError::TooLong);
+        }
+        // The library limits nesting, but its parser also recurses for each `else if` and `else with`.
+        if text.matches("else").count() > TEMPLATE_BRANCHES_MAX {
+            return Err(TemplateError::TooManyBranches);
+        }
+        let blank =
+            functions::add_to(gotmpl::Template::new(""), &template.budget).max_range_iters(TEMPLATE_ITERATIONS_MAX);
         let parsed = blank.parse(&format!("{VARIABLES}{text}")).map_err(TemplateError::Invalid)?;
         // Templates that call each other could run for ever.
         if parsed.templates().iter().any(|name| !name.is_empty()) {
@@ -107,6 +122,7 @@ impl Template {
             ("ExternalURL", "".to_value()),
         ]);
         let mut output = Truncating::default();
+        self.budget.renew();
         parsed.execute_fmt(&mut output, &data)?;
         Ok(output.0)
     }

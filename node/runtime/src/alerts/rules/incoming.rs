@@ -6,12 +6,15 @@ use std::sync::Arc;
 use vigil_backend::{RuleFault, RuleOutcome, RuleStored, RuleText, RulesStored};
 use vigil_crdt::control::{Choice, is_document};
 use vigil_crdt_automerge::EditError;
-use vigil_detect::Heading;
+use vigil_detect::{Heading, Refused};
 use vigil_model::Hash;
+use vigil_model::tree::Place;
+use vigil_respond::alerts::truncated;
 
 use super::reading::read_rules;
 use super::snapshot::{Entry, RulesSnapshot};
 use crate::alerts::rules::faults;
+use crate::base::limits::RULE_FAULT_NAME_BYTES_MAX;
 use crate::node::documents::{History, Revision};
 
 /// The valid texts of a request, and the faults of the others.
@@ -59,7 +62,7 @@ pub(super) fn accept(snapshot: &RulesSnapshot, texts: &[RuleText]) -> Accepted {
     let others = snapshot.entries.iter().filter(|(id, _)| !coming.contains(id.as_str()));
     let others: Vec<(&String, &Arc<Entry>)> = others.collect();
 
-    let mut accepted = Accepted { texts: Vec::new(), response: validate(&others, &texts) };
+    let mut accepted = Accepted { texts: Vec::new(), response: validate(&others, snapshot.active.load, &texts) };
     let refused: BTreeSet<String> = accepted.response.refused.iter().map(|fault| fault.name.clone()).collect();
     let holders = holders(&others);
     let mut taken = BTreeSet::new();
@@ -90,18 +93,33 @@ fn holders<'p>(others: &[(&'p String, &'p Arc<Entry>)]) -> BTreeMap<&'p str, &'p
 
 /// Names an unnamed text by its position.
 fn named(at: usize, text: &RuleText) -> RuleText {
-    let name = if text.name.is_empty() { format!("rule {}", at + 1) } else { text.name.clone() };
+    let given = truncated(&text.name, RULE_FAULT_NAME_BYTES_MAX);
+    let name = if given.is_empty() { format!("rule {}", at + 1) } else { given.to_owned() };
     RuleText { name, ..text.clone() }
 }
 
 /// Returns the errors and warnings for the texts. They are first parsed alone; the stored rules are added if that
 /// fails, because a correlation may refer to them.
-fn validate(others: &[(&String, &Arc<Entry>)], texts: &[RuleText]) -> RulesStored {
+fn validate(others: &[(&String, &Arc<Entry>)], active_load: f64, texts: &[RuleText]) -> RulesStored {
     let new = || texts.iter().map(|text| (text.name.as_str(), text.text.as_str()));
     let mut read = read_rules(new());
-    if !read.refused.is_empty() {
+    if active_load + read.load > 1.0 {
+        // The active rules come first, so that a new one is refused instead of displacing them.
+        drop(read);
+        let active = others.iter().filter_map(|(_, entry)| Some(("", entry.active_text()?)));
+        read = read_rules(active.chain(new()));
+    } else if !read.refused.is_empty() {
+        drop(read);
         let stored = others.iter().flat_map(|(_, entry)| entry.latest_texts());
         read = read_rules(new().chain(stored.map(|text| ("", text))));
+    }
+    if read.load > 1.0
+        && let Some(last) = texts.last()
+        && read.refused.is_empty()
+    {
+        let message = "with these, the regular expressions of all rules would be too large".to_owned();
+        let at = Place { line: 1, column: 1 };
+        read.refused.push(Refused { text: last.name.clone(), at, message });
     }
     RulesStored {
         stored: Vec::new(),

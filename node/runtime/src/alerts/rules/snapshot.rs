@@ -24,6 +24,10 @@ pub(crate) struct ActiveRules {
     pub(crate) set: Hash,
     /// The name of a rule with a duration that earlier releases cannot read.
     pub(crate) with_newer_duration: Option<String>,
+    /// The names of those that this node cannot read, and does not run.
+    pub(crate) set_aside: Arc<[String]>,
+    /// See [`ReadRules::load`].
+    pub(super) load: f64,
 }
 
 /// One rule document.
@@ -101,11 +105,13 @@ fn set(entries: &BTreeMap<String, Arc<Entry>>) -> Hash {
 fn read(entries: &BTreeMap<String, Arc<Entry>>, set: Hash) -> (ActiveRules, Arc<BTreeMap<String, Vec<Refused>>>) {
     let texts = entries.iter().filter_map(|(name, entry)| Some((name.as_str(), entry.active_text()?)));
     let with_newer_duration = texts.clone().find(|(_, text)| has_newer_duration(text)).map(|(name, _)| name.to_owned());
-    let ReadRules { rules, groups, refused, .. } = read_rules(texts);
+    let ReadRules { rules, groups, refused, load, .. } = read_rules(texts);
     let mut problems: BTreeMap<String, Vec<Refused>> = BTreeMap::new();
     for fault in refused {
         tracing::warn!(%fault, "a rule in force is not used");
         problems.entry(fault.text.clone()).or_default().push(fault);
     }
-    (ActiveRules { rules: rules.into(), groups: groups.into(), set, with_newer_duration }, Arc::new(problems))
+    let set_aside = problems.keys().cloned().collect();
+    let active = ActiveRules { rules: rules.into(), groups: groups.into(), set, with_newer_duration, set_aside, load };
+    (active, Arc::new(problems))
 }

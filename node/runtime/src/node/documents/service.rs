@@ -10,6 +10,7 @@ use vigil_crdt::control::{Choice, is_document};
 use vigil_crdt_automerge::Version;
 use vigil_documents::{Kind, Problem, Storage};
 use vigil_model::Hash;
+use vigil_query::RegexBudget;
 
 use super::{Documents, History, Revision, responses};
 use crate::base::task::{flat, spawned};
@@ -74,9 +75,12 @@ impl DocumentBackend for Documents {
     fn validate(&self, collection: Collection, id: Option<String>, text: String) -> Answer<DocumentValidation> {
         let kind = collection.kind;
         self.answer(collection, move |service| {
-            let stored = kind.parse(&text).and_then(|content| kind.text_to_store(&content));
-            match stored.and_then(|stored| kind.check_usable(&stored).map(|()| stored)) {
-                Ok(stored) => Ok(service.check(collection, &[(id.as_deref(), &stored)])),
+            let stored = || kind.parse(&text).and_then(|content| kind.text_to_store(&content));
+            let check = |stored: String| {
+                kind.check_usable(&stored).map(|()| service.check(collection, &[(id.as_deref(), &stored)]))
+            };
+            match RegexBudget::of_request().cover(|| stored().and_then(check)) {
+                Ok(validation) => Ok(validation),
                 Err(problem) => {
                     let at = problem.place(&text);
                     let message = problem.to_string();
