@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use axum::body::HttpBody;
 use axum::response::Response;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
-use vigil_backend::{AuditedQueries, Backend, Logging, PublicUrl};
+use tokio::sync::watch;
+use vigil_backend::{AuditedQueries, Backend, FairShare, Logging, Portion, PublicUrl, requester};
 use vigil_ingest::limits::KEYED_BYTES_MAX;
 use vigil_net::Network;
 use vigil_signin::login_limits::Attempts;
@@ -18,6 +18,7 @@ use vigil_signin::sso::Sso;
 use crate::auth::rates::Rates;
 use crate::http::failure::Failure;
 use crate::limits::{ANSWERS_UNREAD_BYTES_MAX, CONNECTIONS_USUAL, INGEST_REQUESTS_MAX, TAILS_MAX};
+use crate::middleware::fairness::Fairness;
 use crate::middleware::metrics::Meter;
 use crate::router::NeedTable;
 use crate::routes::accounts::Accounts;
@@ -209,11 +210,12 @@ pub(crate) struct App {
     hec_receipt: AtomicU64,
     /// The connection slots.
     pub(crate) places: Arc<ConnectionSlots>,
-    ingests: Arc<Semaphore>,
-    tails: Arc<Semaphore>,
-    live_streams: Arc<Semaphore>,
-    keyed_kib: Arc<Semaphore>,
-    answer_kib: Arc<Semaphore>,
+    pub(crate) fairness: Fairness,
+    ingests: FairShare,
+    tails: FairShare,
+    live_streams: FairShare,
+    keyed_bytes: FairShare,
+    answer_bytes: FairShare,
 }
 
 impl App {
@@ -225,6 +227,7 @@ impl App {
         App {
             accounts: Accounts::of(&backend),
             assets: AssetCache::of(&options.assets),
+            fairness: Fairness::new(options.connections),
             backend,
             options,
             meter: Meter::default(),
@@ -234,11 +237,11 @@ impl App {
             needs,
             hec_receipt: AtomicU64::new(first_receipt),
             places,
-            ingests: Arc::new(Semaphore::new(INGEST_REQUESTS_MAX)),
-            tails: Arc::new(Semaphore::new(TAILS_MAX)),
-            live_streams: Arc::new(Semaphore::new(STREAMS_MAX)),
-            keyed_kib: Arc::new(Semaphore::new(KEYED_BYTES_MAX / 1024)),
-            answer_kib: Arc::new(Semaphore::new(ANSWERS_UNREAD_BYTES_MAX / 1024)),
+            ingests: FairShare::new(INGEST_REQUESTS_MAX),
+            tails: FairShare::new(TAILS_MAX),
+            live_streams: FairShare::new(STREAMS_MAX),
+            keyed_bytes: FairShare::new(KEYED_BYTES_MAX),
+            answer_bytes: FairShare::new(ANSWERS_UNREAD_BYTES_MAX),
         }
     }
 
@@ -258,19 +261,19 @@ impl App {
     }
 
     /// Acquires a slot for an ingest request.
-    pub(crate) fn ingest_place(&self) -> Result<OwnedSemaphorePermit, Failure> {
-        Arc::clone(&self.ingests).try_acquire_owned().map_err(|_| Failure::IngestFull)
+    pub(crate) fn ingest_place(&self) -> Result<Portion, Failure> {
+        self.ingests.try_take(requester::current(), 1).ok_or(Failure::IngestFull)
     }
 
     /// Acquires a slot for a tail.
-    pub(crate) fn tail_place(&self) -> Result<OwnedSemaphorePermit, Failure> {
-        Arc::clone(&self.tails).try_acquire_owned().map_err(|_| Failure::TailsFull)
+    pub(crate) fn tail_place(&self) -> Result<Portion, Failure> {
+        self.tails.try_take(requester::current(), 1).ok_or(Failure::TailsFull)
     }
 
     /// A place among the streams of live updates.
-    pub(crate) fn live_place(&self) -> Result<OwnedSemaphorePermit, Failure> {
-        let full = |_| Failure::QueryBusy(format!("{STREAMS_MAX} pages receive live updates already"));
-        Arc::clone(&self.live_streams).try_acquire_owned().map_err(full)
+    pub(crate) fn live_place(&self) -> Result<Portion, Failure> {
+        let full = || Failure::QueryBusy(format!("{STREAMS_MAX} pages receive live updates already"));
+        self.live_streams.try_take(requester::current(), 1).ok_or_else(full)
     }
 
     /// Reserves memory for a buffered response until its client has read it. Small responses are exempt.
@@ -283,14 +286,13 @@ impl App {
         let full = || {
             Failure::QueryBusy("the memory for responses is full of results that clients have not read yet".to_owned())
         };
-        let kib = u32::try_from(bytes / 1024).unwrap_or(u32::MAX).min((ANSWERS_UNREAD_BYTES_MAX / 1024) as u32);
-        let room = Arc::clone(&self.answer_kib).try_acquire_many_owned(kib).map_err(|_| full())?;
+        let bytes = usize::try_from(bytes).unwrap_or(usize::MAX).min(ANSWERS_UNREAD_BYTES_MAX);
+        let room = self.answer_bytes.try_take(requester::current(), bytes).ok_or_else(full)?;
         Ok(answer.map(|body| until_end(body, room)))
     }
 
     /// Reserves memory for `bytes` more of a fully buffered request body.
-    pub(crate) fn keyed_room(&self, bytes: usize) -> Result<OwnedSemaphorePermit, Failure> {
-        let kib = u32::try_from(bytes.div_ceil(1024)).map_err(|_| Failure::KeyedFull)?;
-        Arc::clone(&self.keyed_kib).try_acquire_many_owned(kib).map_err(|_| Failure::KeyedFull)
+    pub(crate) fn keyed_room(&self, bytes: usize) -> Result<Portion, Failure> {
+        self.keyed_bytes.try_take(requester::current(), bytes).ok_or(Failure::KeyedFull)
     }
 }

@@ -14,6 +14,10 @@ pub const CONNECTIONS_USUAL: usize = 1_024;
 pub const CONNECTIONS_REFUSED_MAX: usize = 256;
 /// Bytes of buffered responses that clients have not read yet; beyond this, large responses are refused as busy.
 pub const ANSWERS_UNREAD_BYTES_MAX: usize = 512 * 1024 * 1024;
+/// Memory for the bodies and regular expressions of open requests, except for ingest; more are refused as busy.
+pub const REQUESTS_HELD_BYTES_MAX: usize = 192 * 1024 * 1024;
+/// Values in a JSON body that is parsed whole. Each takes many times its size in memory.
+pub const JSON_VALUES_MAX: usize = 250_000;
 /// Live tails open at once; each evaluates every event that comes in.
 pub const TAILS_MAX: usize = 64;
 /// Bytes of a request about members or tokens: a few names and a filter.
@@ -57,6 +61,8 @@ pub(crate) const TRACE_SEARCH_MARGIN: std::time::Duration = std::time::Duration:
 pub const HISTOGRAM_FIELDS_MAX: usize = 16;
 /// Buckets of one series of a histogram that has a bucket for each step of its range.
 pub const HISTOGRAM_BUCKETS_MAX: usize = 11_000;
+/// Bytes of output at which a tail sends what it has, and reads the rest of its events again.
+pub const TAIL_OUTPUT_BYTES: usize = 4 * 1024 * 1024;
 /// Bytes of bodies that a resumed tail reads at once while catching up.
 pub const TAIL_CATCH_UP_BYTES: usize = 1024 * 1024;
 

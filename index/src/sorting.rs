@@ -59,7 +59,7 @@ mod tests {
 
     #[test]
     fn a_stopped_sort_ends_with_its_run() {
-        let supervisor = QueryMemory::new(u64::MAX).supervise();
+        let supervisor = QueryMemory::new(u64::MAX).supervise(crate::Requester::Node);
         let mut last_seen = 0;
         sort_by(&mut shuffled(), &supervisor, |a, b| {
             supervisor.stop();

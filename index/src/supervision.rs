@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use vigil_model::NodeId;
 use vigil_model::units::size_round;
 
 use crate::QueryError;
@@ -14,8 +15,31 @@ use crate::QueryError;
 /// A reservation is reported to the shared budget once it has changed by this many bytes.
 const GRAIN_BYTES: usize = 32 * 1024;
 
-/// The memory budget that all queries of a node share. When it is exceeded, the largest query is stopped, so small
-/// queries go on and at least one of the large ones can finish.
+/// On whose behalf work is done. Requesters get equal shares of what is scarce, however many requests each has.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Requester {
+    /// This node's rules about metrics.
+    Rules,
+    /// This node's erasures.
+    Erasure,
+    /// The rest of this node's own work, such as workflows, forwarders and reports.
+    #[default]
+    Node,
+    /// Another member, which asks about the events that this node holds.
+    Member(NodeId),
+    /// A token or a user, by id. All clients without credentials count as one.
+    Client(Option<[u8; 8]>),
+}
+
+impl Requester {
+    /// Whether this is the node itself.
+    pub fn is_own(self) -> bool {
+        matches!(self, Requester::Rules | Requester::Erasure | Requester::Node)
+    }
+}
+
+/// The memory budget that all queries of a node share. When it is exceeded, the requester that holds the most loses its
+/// largest query, so small queries go on and at least one of the large ones can finish.
 #[derive(Debug)]
 pub struct QueryMemory {
     limit: u64,
@@ -32,6 +56,7 @@ struct Ledger {
 /// What one query holds.
 #[derive(Debug)]
 struct Account {
+    requester: Requester,
     held: u64,
     stop: Arc<AtomicBool>,
     exceeded: Option<MemoryExceeded>,
@@ -85,13 +110,13 @@ impl QueryMemory {
     }
 
     /// Returns the supervisor for a new query.
-    pub fn supervise(self: &Arc<QueryMemory>) -> Supervisor {
+    pub fn supervise(self: &Arc<QueryMemory>, requester: Requester) -> Supervisor {
         let stop = Arc::new(AtomicBool::new(false));
         let mut ledger = self.ledger();
         let number = ledger.next_number;
         ledger.next_number += 1;
-        ledger.accounts.insert(number, Account { held: 0, stop: Arc::clone(&stop), exceeded: None });
-        Supervisor(Some(Arc::new(Supervised { memory: Arc::clone(self), number, stop })))
+        ledger.accounts.insert(number, Account { requester, held: 0, stop: Arc::clone(&stop), exceeded: None });
+        Supervisor(Some(Arc::new(Supervised { memory: Arc::clone(self), number, requester, stop })))
     }
 
     fn ledger(&self) -> MutexGuard<'_, Ledger> {
@@ -100,15 +125,18 @@ impl QueryMemory {
 }
 
 impl Ledger {
-    /// Stops the largest queries until the others fit. Those that are already stopped are about to free their memory.
+    /// Stops queries until the others fit. Those that are already stopped are about to free their memory.
     fn make_room(&mut self, limit: u64) {
         let is_running = |account: &&mut Account| !account.stop.load(Ordering::Relaxed);
         let mut running: Vec<&mut Account> = self.accounts.values_mut().filter(is_running).collect();
-        running.sort_by_key(|account| account.held);
-        let mut needed: u64 = running.iter().map(|account| account.held).sum();
-        while needed > limit {
+        let mut totals = BTreeMap::<Requester, u64>::new();
+        for account in &running {
+            *totals.entry(account.requester).or_default() += account.held;
+        }
+        while totals.values().sum::<u64>() > limit {
+            running.sort_by_key(|account| (totals[&account.requester], account.held));
             let Some(largest) = running.pop() else { return };
-            needed -= largest.held;
+            *totals.entry(largest.requester).or_default() -= largest.held;
             largest.exceeded = Some(match largest.held > limit {
                 true => MemoryExceeded::Alone { limit },
                 false => MemoryExceeded::WithOthers { limit },
@@ -128,6 +156,7 @@ struct Supervised {
     memory: Arc<QueryMemory>,
     /// Its key in the ledger.
     number: u64,
+    requester: Requester,
     stop: Arc<AtomicBool>,
 }
 
@@ -147,6 +176,11 @@ impl Supervisor {
     /// Returns the bytes that all queries may hold together, if there is a limit.
     pub fn memory_limit(&self) -> Option<u64> {
         self.0.as_ref().map(|query| query.memory.limit)
+    }
+
+    /// Returns for whom the query runs.
+    pub fn requester(&self) -> Requester {
+        self.0.as_ref().map_or(Requester::Node, |query| query.requester)
     }
 
     /// Stops the query.
@@ -181,7 +215,7 @@ impl Supervisor {
         }
     }
 
-    /// Accounts for `bytes` until the reservation is dropped. If they do not fit, the largest query is stopped.
+    /// Accounts for `bytes` until the reservation is dropped. If they do not fit, some query is stopped.
     pub fn reserve(&self, bytes: usize) -> Reservation {
         let mut reservation = Reservation { supervisor: self.clone(), bytes: 0, reported: 0 };
         reservation.set(bytes);
@@ -272,7 +306,7 @@ mod tests {
     #[test]
     fn the_largest_query_is_stopped_whichever_asks() {
         let memory = QueryMemory::new(10 * MIB as u64);
-        let [large, medium, small] = [(); 3].map(|()| memory.supervise());
+        let [large, medium, small] = [(); 3].map(|()| memory.supervise(Requester::Node));
         let held = [large.reserve(6 * MIB), medium.reserve(3 * MIB), small.reserve(2 * MIB)];
         assert_eq!(large.exceeded(), Some(MemoryExceeded::WithOthers { limit: memory.limit() }));
 
@@ -286,12 +320,21 @@ mod tests {
     #[test]
     fn a_query_that_cannot_fit_is_told_apart_from_a_cancelled_one() {
         let memory = QueryMemory::new(MIB as u64);
-        let [huge, cancelled] = [(); 2].map(|()| memory.supervise());
+        let [huge, cancelled] = [(); 2].map(|()| memory.supervise(Requester::Node));
         drop(huge.reserve(2 * MIB));
         drop(cancelled.stop_on_drop());
         assert_eq!(huge.exceeded(), Some(MemoryExceeded::Alone { limit: memory.limit() }));
         assert!(cancelled.is_stopped() && cancelled.exceeded().is_none());
         drop((huge, cancelled));
         assert!(memory.ledger().accounts.is_empty());
+    }
+
+    #[test]
+    fn many_small_queries_of_one_client_do_not_stop_a_larger_one_of_a_rule() {
+        let memory = QueryMemory::new(10 * MIB as u64);
+        let of_client = [(); 9].map(|()| memory.supervise(Requester::Client(None)).reserve(MIB));
+        let of_rule = memory.supervise(Requester::Rules).reserve(3 * MIB);
+        assert!(!of_rule.is_stopped());
+        assert_eq!(of_client.iter().filter(|query| query.is_stopped()).count(), 2);
     }
 }

@@ -83,8 +83,4 @@ pub enum PromqlFailure {
     Evaluation(#[from] EvalError),
     #[error("cannot read series: {0}")]
     Storage(#[from] StorageError),
-    #[error("cannot start a thread for the query: {0}")]
-    Thread(#[source] std::io::Error),
-    #[error("internal error in a query; see the node's log for details")]
-    Panicked,
 }

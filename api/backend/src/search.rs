@@ -27,7 +27,7 @@ pub trait SearchBackend: Send + Sync {
 
     /// Returns a supervisor that charges `query.memory` for what a front end holds between queries.
     fn supervise_query(&self) -> vigil_index::Supervisor {
-        vigil_index::QueryMemory::new(u64::MAX).supervise()
+        vigil_index::QueryMemory::new(u64::MAX).supervise(crate::requester::current())
     }
 
     /// Returns one event as a row, with `_id`. Returns `None` if no reachable node holds it or `permission` does not

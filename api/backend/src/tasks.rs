@@ -7,7 +7,7 @@ use std::any::Any;
 
 use tokio::task::{JoinError, JoinHandle};
 
-use crate::Boxed;
+use crate::{Boxed, requester};
 
 type Output = Box<dyn Any + Send>;
 
@@ -33,12 +33,13 @@ pub fn run_detached<T: Send + 'static>(
 
 #[inline(never)]
 fn start_blocking(work: Box<dyn FnOnce() -> Output + Send>) -> JoinHandle<Output> {
-    tokio::task::spawn_blocking(work)
+    let current = requester::current();
+    tokio::task::spawn_blocking(move || requester::sync_scope(current, work))
 }
 
 #[inline(never)]
 fn start_task(work: Boxed<'static, Output>) -> JoinHandle<Output> {
-    tokio::spawn(work)
+    tokio::spawn(requester::scope(requester::current(), work))
 }
 
 async fn output_of<T: 'static>(task: JoinHandle<Output>) -> Result<T, JoinError> {

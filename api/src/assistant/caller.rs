@@ -9,17 +9,20 @@ use axum::Router;
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::header;
+use axum::response::IntoResponse;
+use futures::FutureExt;
 use serde_json::Value;
 use tower::ServiceExt;
 use vigil_assistant::limits::TOOL_INPUT_BYTES_MAX;
 use vigil_assistant::{PersonalData, Redactor, page};
-use vigil_backend::{Access, Credentials};
+use vigil_backend::{Access, Credentials, requester};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::middleware::fairness;
 use crate::router;
 
 static READER_ROUTES: LazyLock<Router<Arc<App>>> = LazyLock::new(router::for_readers);
@@ -65,7 +68,14 @@ impl Caller {
             .extension(self.access.clone())
             .body(Body::empty())
             .map_err(|error| Failure::Request(error.to_string()))?;
-        let Ok(mut response) = self.routes.clone().oneshot(request).await;
+        let handler = self.routes.clone().oneshot(request).map(IntoResponse::into_response).boxed();
+        let client = fairness::requester_of(Some(&self.access));
+        let open = self.app.fairness.open_request(client, Need::Read)?;
+        // A task of its own, because the handler that calls this may be taking turns already.
+        let app = Arc::clone(&self.app);
+        let (task, response) = async move { app.fairness.read(&open, handler).await }.remote_handle();
+        tokio::spawn(requester::scope(client, task));
+        let mut response = response.await?;
         if let Some(failure) = response.extensions_mut().remove::<Failure>() {
             return Err(failure);
         }

@@ -12,7 +12,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::BASE64_NOPAD;
 use hyper::body::Frame;
-use tokio::sync::OwnedSemaphorePermit;
+use vigil_backend::Portion;
 use vigil_ingest::protocols::otlp::Encoding;
 
 use crate::app::App;
@@ -65,7 +65,7 @@ pub(crate) async fn message(
     headers: &HeaderMap,
     body: Body,
     limit: usize,
-) -> Result<(Vec<u8>, Option<OwnedSemaphorePermit>), Failure> {
+) -> Result<(Vec<u8>, Option<Portion>), Failure> {
     let (mut bytes, room) = whole_body(app, headers, body, limit + PREFIX_BYTES).await?;
     let broken = |why: &str| Failure::Body(format!("gRPC: {why}"));
     let Some((prefix, rest)) = bytes.split_first_chunk::<PREFIX_BYTES>() else {
@@ -91,7 +91,7 @@ async fn unpacked(
     headers: &HeaderMap,
     bytes: Vec<u8>,
     limit: usize,
-) -> Result<(Vec<u8>, Option<OwnedSemaphorePermit>), Failure> {
+) -> Result<(Vec<u8>, Option<Portion>), Failure> {
     let encoding = headers.get(GRPC_ENCODING).filter(|encoding| *encoding != "identity");
     let missing = || Failure::Body("gRPC: the message is compressed, and `grpc-encoding` does not say how".to_owned());
     let encoding = encoding.ok_or_else(missing)?.clone();

@@ -1,5 +1,6 @@
 //! Layers that every request passes before its handler. `router.rs` stacks them.
 
+pub(crate) mod fairness;
 pub(crate) mod guard;
 pub(crate) mod metrics;
 pub(crate) mod path_aliases;

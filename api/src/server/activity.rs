@@ -10,6 +10,8 @@ use axum::body::{Body, Bytes, HttpBody};
 use hyper::body::{Frame, SizeHint};
 use tokio::sync::Notify;
 use tokio::time::Instant;
+use vigil_backend::requester;
+use vigil_index::Requester;
 
 /// The activity of one connection.
 #[derive(Debug)]
@@ -88,11 +90,13 @@ impl Drop for UnderWay {
 
 /// Wraps a response body so that it holds `kept` until it has been sent or the client disconnects.
 pub(crate) fn until_end(body: Body, kept: impl Send + Unpin + 'static) -> Body {
-    Body::new(Lasting { body, _kept: kept })
+    Body::new(Lasting { body, requester: requester::current(), _kept: kept })
 }
 
 struct Lasting<T> {
     body: Body,
+    /// A streamed body runs queries after its handler has returned.
+    requester: Requester,
     _kept: T,
 }
 
@@ -104,7 +108,7 @@ impl<T: Unpin> HttpBody for Lasting<T> {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
-        Pin::new(&mut self.body).poll_frame(context)
+        requester::sync_scope(self.requester, || Pin::new(&mut self.body).poll_frame(context))
     }
 
     fn is_end_stream(&self) -> bool {

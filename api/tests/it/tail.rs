@@ -68,8 +68,8 @@ async fn a_slow_reader_is_notified_of_skipped_events() {
         node.fake.publish(records(&format!("{n}a\n{n}b\n")));
     }
     let shown = next(&mut stream).await;
-    assert_eq!(shown, "{\"_skipped\":12}\n{\"message\":\"6a\"}\n{\"message\":\"6b\"}\n");
-    assert_eq!(next(&mut stream).await, "{\"message\":\"7a\"}\n{\"message\":\"7b\"}\n");
+    let kept: String = (6..10).map(|n| format!("{{\"message\":\"{n}a\"}}\n{{\"message\":\"{n}b\"}}\n")).collect();
+    assert_eq!(shown, format!("{{\"_skipped\":12}}\n{kept}"));
 }
 
 #[tokio::test]

@@ -6,7 +6,8 @@
 use std::sync::Arc;
 
 use vigil_index::{
-    Answer, Execution, MemoryExceeded, MemoryLog, NoPostings, Options, Posting, QueryError, QueryMemory, Sources,
+    Answer, Execution, MemoryExceeded, MemoryLog, NoPostings, Options, Posting, QueryError, QueryMemory, Requester,
+    Sources,
 };
 use vigil_model::{BlockRef, Class, Epoch, LogId, LogNumber, NodeId, RecordBuilder, Records, Timestamp, Value};
 use vigil_query::{Permission, parse};
@@ -42,7 +43,7 @@ fn run(text: &str, memory: &Arc<QueryMemory>) -> (Answer, Result<(), QueryError>
     let permitted = Permission::everything().allow(query, Class::Logs).expect("permitted");
     let options =
         Options { node: NodeId([1; 32]), limit: 100, requested_at: Timestamp(0), cursor: None, bytes_max: None };
-    let supervisor = memory.supervise();
+    let supervisor = memory.supervise(Requester::Node);
     let execution = Execution::new(&permitted, &options, Sources { index: &NoPostings, tail: &postings, bodies: &log });
     let execution = execution.expect("no cursor").supervised(&supervisor);
     let mut partial = execution.evaluator.partial();

@@ -27,6 +27,7 @@ use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::routes::Routes;
 use crate::limits::CLUSTER_REQUEST_BYTES_MAX;
+use crate::middleware::fairness::OpenRequest;
 use crate::routes::tail::{Format, Start, Tail, pieces};
 use crate::schemas::common::plain_error;
 
@@ -64,7 +65,12 @@ async fn tail(State(app): State<Arc<App>>, request: Request) -> Result<Response,
     };
     let time_limit = app.options.time_limit;
     let pieces = pieces(&app, tail, recheck).await?;
-    Ok(upgrade.on_upgrade(move |socket| follow(socket, pieces, time_limit)).into_response())
+    let open = parts.extensions.remove::<OpenRequest>();
+    let serve = move |socket| async move {
+        let _open = open;
+        follow(socket, pieces, time_limit).await;
+    };
+    Ok(upgrade.on_upgrade(serve).into_response())
 }
 
 async fn read_tail(mut args: Args, categorize: bool) -> Result<Tail, Failure> {

@@ -21,7 +21,7 @@ use crate::routes::query::{self, Deadline};
 
 /// A request with its unconsumed parameters.
 pub(super) struct Args {
-    app: Arc<App>,
+    pub(super) app: Arc<App>,
     access: Access,
     params: Params,
     /// The time of the request, in milliseconds since 1970.
@@ -177,9 +177,7 @@ impl From<PromqlFailure> for Failure {
         match failure {
             PromqlFailure::Query(failure) => failure.into(),
             PromqlFailure::Storage(cause) if cause.is::<TooLarge>() => Failure::Evaluation(message),
-            PromqlFailure::Storage(_) | PromqlFailure::Thread(_) | PromqlFailure::Panicked => {
-                Failure::Internal(message)
-            }
+            PromqlFailure::Storage(_) => Failure::Internal(message),
             PromqlFailure::Evaluation(error) => match error.kind {
                 EvalErrorKind::Storage(cause) if !cause.is::<TooLarge>() => Failure::Internal(message),
                 // These are faults of the parameters, whatever the data.

@@ -1,10 +1,14 @@
 //! The JSON that surrounds every result and every error.
 
+use std::io;
+
 use axum::body::Body;
 use axum::http::{StatusCode, header};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::json;
+use vigil_backend::QueryFailure;
+use vigil_index::Reservation;
 
 use crate::http::failure::Failure;
 use crate::http::reply;
@@ -27,6 +31,38 @@ pub(crate) fn success(data: impl Serialize, warnings: &[String]) -> Response {
 /// Responds with `data`, and with `infos` about things that are unusual but may be intended.
 pub(super) fn annotated(data: impl Serialize, warnings: &[String], infos: &[String]) -> Response {
     reply::json(StatusCode::OK, &Success { status: "success", data, warnings, infos })
+}
+
+/// Like [`annotated`], for samples. Their text is larger than they are, and adds to `memory` while it is written.
+pub(super) fn charged(
+    data: impl Serialize,
+    warnings: &[String],
+    infos: &[String],
+    memory: Reservation,
+) -> Result<Response, Failure> {
+    let mut out = Charged { text: Vec::new(), memory };
+    let written = serde_json::to_writer(&mut out, &Success { status: "success", data, warnings, infos });
+    out.memory.supervisor().check().map_err(QueryFailure::from)?;
+    written.map_err(|error| Failure::Internal(format!("the result could not be written: {error}")))?;
+    out.text.push(b'\n');
+    Ok(([(header::CONTENT_TYPE, "application/json")], out.text).into_response())
+}
+
+/// A text that counts against `query.memory`.
+struct Charged {
+    text: Vec<u8>,
+    memory: Reservation,
+}
+
+impl io::Write for Charged {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.memory.grow(bytes.len());
+        if self.memory.is_stopped() { Err(io::ErrorKind::OutOfMemory.into()) } else { self.text.write(bytes) }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 /// Cuts a list to `limit` items, and adds a warning if it was longer.

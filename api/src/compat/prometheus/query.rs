@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::response::Response;
 use vigil_backend::{Covered, run_blocking};
+use vigil_index::Reservation;
 use vigil_promql::{Answer, Level, NameRemoval, Options, QueryResult, Times};
 
 use super::args::{Args, check_order, required};
@@ -102,17 +103,19 @@ async fn evaluate(mut args: Args, times: Times) -> Result<Response, Failure> {
     let query = args.query()?;
     let options = options(&mut args)?;
     let limit = args.limit("limit")?;
+    let supervisor = args.app.backend.search().supervise_query();
+    let _cancel = supervisor.stop_on_drop();
     let mut covered = args.run(|backend, scope| backend.evaluate(scope, query, times, options)).await?;
     let mut sample_count = 0;
     if let QueryResult::Vector(series) | QueryResult::Matrix(series) = &mut covered.value.result {
         envelope::truncate(series, limit, &mut covered.warnings);
         sample_count = series.iter().map(|series| series.samples.len()).sum();
     }
+    let memory = supervisor.reserve(sample_count * size_of::<(i64, f64)>());
     if sample_count <= INLINE_SAMPLES_MAX {
-        return Ok(respond(covered, times));
+        return respond(covered, times, memory);
     }
-    let written = run_blocking(move || respond(covered, times)).await;
-    written.map_err(|error| Failure::Internal(format!("the result could not be written: {error}")))
+    run_blocking(move || respond(covered, times, memory)).await?
 }
 
 fn options(args: &mut Args) -> Result<Options, Failure> {
@@ -127,7 +130,7 @@ fn options(args: &mut Args) -> Result<Options, Failure> {
     Ok(options)
 }
 
-fn respond(covered: Covered<Answer>, times: Times) -> Response {
+fn respond(covered: Covered<Answer>, times: Times, memory: Reservation) -> Result<Response, Failure> {
     let Covered { value: answer, mut warnings, mut infos } = covered;
     for annotation in &answer.annotations {
         match annotation.notice.level() {
@@ -136,5 +139,5 @@ fn respond(covered: Covered<Answer>, times: Times) -> Response {
         }
     }
     let (Times::At(time) | Times::Range { end: time, .. }) = times;
-    envelope::annotated(ResultData { result: &answer.result, time }, &warnings, &infos)
+    envelope::charged(ResultData { result: &answer.result, time }, &warnings, &infos, memory)
 }

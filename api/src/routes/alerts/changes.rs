@@ -10,10 +10,9 @@ use axum::http::{HeaderValue, header};
 use axum::response::Response;
 use futures::stream;
 use serde::Serialize;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
-use vigil_backend::Change;
+use vigil_backend::{Change, Portion};
 
 use super::open;
 use crate::Stop;
@@ -70,7 +69,7 @@ struct Follower {
     heartbeat: Duration,
     stop: Stop,
     recheck: AccessRecheck,
-    _place: OwnedSemaphorePermit,
+    _place: Portion,
 }
 
 /// `GET /v1/incidents/changes`

@@ -206,6 +206,6 @@ async fn validate(
     request: Request,
 ) -> Result<Response, Failure> {
     let (service, collection) = open(&app, &request, kind_named(&kind)?, Intent::Read)?;
-    let DocumentValidationRequest { text, id } = json_body::read_within(&app, request, RULES_REQUEST_BYTES_MAX).await?;
-    Ok(reply::json(StatusCode::OK, &service.validate(collection, id, text).await?))
+    let check = move |DocumentValidationRequest { text, id }| service.validate(collection, id, text);
+    Ok(reply::json(StatusCode::OK, &json_body::check_in_turn(app, request, RULES_REQUEST_BYTES_MAX, check).await?))
 }

@@ -8,10 +8,9 @@ use axum::body::Bytes;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use serde_json::json;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
-use vigil_backend::FailureKind;
 use vigil_backend::subscriptions::{Delivery, SubscriptionReader};
+use vigil_backend::{FailureKind, Portion};
 use vigil_model::units::parse_duration;
 use vigil_subscriptions::limits::{BATCH_EVENTS_MAX, LEASE_MAX};
 
@@ -101,7 +100,7 @@ struct Lines {
     heartbeat: Duration,
     stop: Stop,
     recheck: AccessRecheck,
-    _place: OwnedSemaphorePermit,
+    _place: Portion,
 }
 
 impl Lines {

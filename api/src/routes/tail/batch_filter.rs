@@ -5,6 +5,7 @@ use vigil_model::{Class, EventId};
 
 use super::cursor::TailCursor;
 use super::format::Writer;
+use crate::limits::TAIL_OUTPUT_BYTES;
 
 /// The filter, pipes and class of a tail.
 pub(super) struct BatchFilter {
@@ -13,22 +14,48 @@ pub(super) struct BatchFilter {
     pub(super) class: Class,
 }
 
+/// How far some batches were written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Shown {
+    All,
+    /// The output is large enough, or nobody waits for it any more.
+    Part,
+}
+
 impl BatchFilter {
     /// Whether a batch is of the followed class.
     pub(super) fn is_of(&self, batch: &TailBatch) -> bool {
         batch.class == self.class
     }
 
-    /// Writes the matching events of a batch, skipping the first `seen` records.
-    pub(super) fn show(&self, batch: &TailBatch, seen: u32, writer: &Writer, out: &mut Vec<u8>) {
-        assert!(self.is_of(batch), "only batches of the class that is followed are shown");
-        let offsets = seen..u32::try_from(batch.records.len()).expect("a body holds fewer records than u32::MAX");
-        for offset in offsets {
-            if let Some(record) = batch.records.get(offset as usize) {
-                let id = EventId { log: batch.log, seq: batch.seq, class: batch.class, offset };
-                let cursor = TailCursor { local_seq: batch.local_seq, seen: Some(offset + 1) };
-                writer.rows(&self.rows.rows(id, &record), Some(cursor), out);
+    /// Writes the matching events after `passed`, and advances it. Bodies of other classes are ignored.
+    pub(super) fn show(
+        &self,
+        batches: &[TailBatch],
+        passed: &mut TailCursor,
+        writer: &Writer,
+        is_wanted: impl Fn() -> bool,
+        out: &mut Vec<u8>,
+    ) -> Shown {
+        for batch in batches.iter().filter(|batch| self.is_of(batch)) {
+            let Some(seen) = passed.seen_of(batch.local_seq) else { continue };
+            let began = out.len();
+            for offset in seen..u32::try_from(batch.records.len()).expect("a body holds fewer records than u32::MAX") {
+                if out.len() > TAIL_OUTPUT_BYTES || !is_wanted() {
+                    writer.batch_end(*passed, out);
+                    return Shown::Part;
+                }
+                *passed = TailCursor { local_seq: batch.local_seq, seen: Some(offset + 1) };
+                if let Some(record) = batch.records.get(offset as usize) {
+                    let id = EventId { log: batch.log, seq: batch.seq, class: batch.class, offset };
+                    writer.rows(&self.rows.rows(id, &record), Some(*passed), out);
+                }
+            }
+            *passed = TailCursor::behind(batch.local_seq);
+            if out.len() > began {
+                writer.batch_end(*passed, out);
             }
         }
+        Shown::All
     }
 }

@@ -7,6 +7,7 @@
 //! A page's filter is a Bloom filter of its labels. With the names, it lets a selector skip most pages.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use vigil_model::{Reader, put_varint};
 use vigil_promql::METRIC_NAME;
@@ -46,10 +47,13 @@ impl<'a> DefinedSeries<'a> {
     }
 }
 
+/// It is copied if it grows while a search reads it.
+type HeadPage = Arc<Vec<u8>>;
+
 /// Definitions in memory: for each metric, one page of any size.
 #[derive(Default)]
 pub(super) struct HeadDefinitions {
-    metrics: BTreeMap<Vec<u8>, Vec<u8>>,
+    metrics: BTreeMap<Arc<[u8]>, HeadPage>,
     memory: usize,
 }
 
@@ -61,26 +65,27 @@ impl HeadDefinitions {
     pub(super) fn add(&mut self, definition: &Definition<'_>) {
         let key = definition.key();
         let metric = key.value(METRIC_NAME);
-        let page = self.metrics.entry(metric.to_vec()).or_default();
+        let page = self.metrics.entry(metric.into()).or_default();
         if page.is_empty() {
             self.memory += metric.len() + METRIC_OVERHEAD_BYTES;
         }
-        let capacity = page.capacity();
+        self.memory -= page.capacity();
         DefinedSeries { key: key.as_bytes(), origin: definition.origin.as_bytes(), number: definition.number }
-            .put(page);
-        self.memory += page.capacity() - capacity;
+            .put(Arc::make_mut(page));
+        self.memory += page.capacity();
     }
 
-    pub(super) fn search(&self, matching: &mut Matching<'_>, visit: &mut dyn FnMut(DefinedSeries<'_>)) {
-        for (metric, page) in &self.metrics {
-            if matching.admits_metric(metric) {
-                search_page(page, matching, visit);
-            }
-        }
+    /// Returns the pages that may match, without running a regular expression.
+    pub(super) fn pages_for(&self, matching: &Matching<'_>) -> HeadPages {
+        let share = |(metric, page): (&Arc<[u8]>, &HeadPage)| (Arc::clone(metric), Arc::clone(page));
+        HeadPages(match matching.required_labels().find(|(name, _)| *name == METRIC_NAME.as_bytes()) {
+            Some((_, metric)) => self.metrics.get_key_value(metric).map(share).into_iter().collect(),
+            None => self.metrics.iter().map(share).collect(),
+        })
     }
 
     pub(super) fn metrics(&self) -> impl Iterator<Item = &[u8]> {
-        self.metrics.keys().map(Vec::as_slice)
+        self.metrics.keys().map(|metric| &**metric)
     }
 
     /// Writes the pages, and returns the place of their directory.
@@ -100,6 +105,21 @@ impl HeadDefinitions {
         }
         page.close(sink, &mut directory)?;
         sink.write(&directory)
+    }
+}
+
+/// Pages of a head, each with its metric. They are searched without the index's lock: a slow selector would hold up the
+/// writer, and all other queries behind it.
+#[derive(Default)]
+pub(super) struct HeadPages(Vec<(Arc<[u8]>, HeadPage)>);
+
+impl HeadPages {
+    pub(super) fn search(self, matching: &mut Matching<'_>, visit: &mut dyn FnMut(DefinedSeries<'_>)) {
+        for (metric, page) in self.0 {
+            if matching.admits_metric(&metric) {
+                search_page(&page, matching, visit);
+            }
+        }
     }
 }
 

@@ -1,11 +1,15 @@
 //! Tests the keys of series against the matchers of a selection, without decoding all their labels.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use vigil_promql::{LabelMatcher, METRIC_NAME, TextTest};
 
 use crate::SeriesKey;
 
 pub(super) struct Matching<'a> {
     tests: Vec<LabelTest<'a>>,
+    /// Once it is set, no series is admitted.
+    stop: &'a AtomicBool,
 }
 
 struct LabelTest<'a> {
@@ -27,17 +31,21 @@ impl LabelTest<'_> {
 }
 
 impl<'a> Matching<'a> {
-    pub(super) fn new(matchers: &'a [LabelMatcher]) -> Matching<'a> {
+    pub(super) fn new(matchers: &'a [LabelMatcher], stop: &'a AtomicBool) -> Matching<'a> {
         let test = |matcher: &'a LabelMatcher| LabelTest {
             matcher,
             last_value: Vec::new(),
             last_outcome: matcher.test.holds(""),
         };
-        Matching { tests: matchers.iter().map(test).collect() }
+        Matching { tests: matchers.iter().map(test).collect(), stop }
+    }
+
+    pub(super) fn is_stopped(&self) -> bool {
+        self.stop.load(Ordering::Relaxed)
     }
 
     pub(super) fn admits(&mut self, key: SeriesKey<'_>) -> bool {
-        self.tests.iter_mut().all(|test| test.holds(key.value(&test.matcher.label)))
+        !self.is_stopped() && self.tests.iter_mut().all(|test| test.holds(key.value(&test.matcher.label)))
     }
 
     /// Whether a series of this metric can match.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::ops::{ControlFlow, Range};
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use vigil_model::{LogNumber, ranges};
@@ -53,6 +54,8 @@ pub struct IndexReader {
     pub(super) index: SharedIndex,
     pub(super) author_if_absent: AuthorIfAbsent,
     pub(super) meter: Meter,
+    /// Set when the query is over, after which the meter fails.
+    pub(super) stop: Arc<AtomicBool>,
     pub(super) warnings: Vec<String>,
     /// If set, it sees only the samples in these logs.
     pub(super) logs: Option<BTreeSet<LogNumber>>,
@@ -65,7 +68,16 @@ impl IndexReader {
     /// Every answer will carry the `warnings`.
     pub fn new(index: SharedIndex, author_if_absent: AuthorIfAbsent, warnings: Vec<String>) -> IndexReader {
         let meter: Meter = Arc::new(|_| Ok(()));
-        IndexReader { index, author_if_absent, meter, warnings, logs: None, only: None, borrowed: Arc::default() }
+        IndexReader {
+            index,
+            author_if_absent,
+            meter,
+            stop: Arc::default(),
+            warnings,
+            logs: None,
+            only: None,
+            borrowed: Arc::default(),
+        }
     }
 
     /// Reads only the samples that were written into these logs.
@@ -81,8 +93,8 @@ impl IndexReader {
     }
 
     /// Accounts for the memory of selectors. Such a reader must serve one selector at a time.
-    pub fn with_meter(self, meter: Meter) -> IndexReader {
-        IndexReader { meter, ..self }
+    pub fn with_meter(self, stop: Arc<AtomicBool>, meter: Meter) -> IndexReader {
+        IndexReader { meter, stop, ..self }
     }
 
     /// Lets `visit` read the head of a numbering, and returns the segments of the same moment. Nothing can be added

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use vigil_model::Timestamp;
 use vigil_promql::{LabelMatcher, StorageError};
 
-use super::definitions::{self, DefinedSeries};
+use super::definitions::{self, DefinedSeries, HeadPages};
 use super::matching::Matching;
 use super::reader::IndexReader;
 use super::summary::{Summary, TimeSpan};
@@ -35,7 +35,7 @@ pub(super) struct Search<'a> {
 impl<'a> Search<'a> {
     pub(super) fn new(reader: &'a IndexReader, matchers: &'a [LabelMatcher], times: TimeSpan) -> Search<'a> {
         let warnings = reader.warnings.iter().cloned().collect();
-        let mut search = Search { reader, matching: Matching::new(matchers), times, warnings };
+        let mut search = Search { reader, matching: Matching::new(matchers, &reader.stop), times, warnings };
         search.check_replays();
         search
     }
@@ -107,13 +107,19 @@ impl<'a> Search<'a> {
         visit: &mut dyn FnMut(DefinedSeries<'_>),
     ) -> Result<(), StorageError> {
         let mut head_summary = None;
+        let mut head_pages = HeadPages::default();
         let segments = self.reader.parts(id, |head| {
-            head.definitions.search(&mut self.matching, visit);
+            head_pages = head.definitions.pages_for(&self.matching);
             head_summary = Some(head.summary.clone());
         });
+        head_pages.search(&mut self.matching, visit);
         for segment in segments.iter().filter(|segment| !segment.layout.summary.defined.is_empty()) {
             let searched = definitions::search(&*segment.pages, segment.layout.definitions, &mut self.matching, visit);
             self.tolerate_removal(searched)?;
+        }
+        if self.matching.is_stopped() {
+            // The meter knows why.
+            (self.reader.meter)(0)?;
         }
         let summaries = segments.iter().map(|segment| &segment.layout.summary).chain(&head_summary);
         self.check_definitions(id, &summaries.collect::<Vec<_>>());

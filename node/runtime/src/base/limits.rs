@@ -23,7 +23,7 @@ pub(crate) const COLD_DICTIONARY_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub(crate) const COLD_FILTER_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// Spans of time in the index of an object; the shortest pauses between them are left out.
 pub(crate) const COLD_TIME_SPANS_MAX: usize = 64;
-/// Queued queries; further ones are refused immediately.
+/// Queued queries of one client; further ones are refused immediately.
 pub const QUERIES_WAITING_MAX: usize = 64;
 /// Members that are asked for one block, one after the other, before it counts as missing.
 pub(crate) const HOLDERS_TRIED_MAX: usize = 6;
@@ -37,10 +37,12 @@ pub(crate) const UNANSWERED_HEADERS_MAX: u64 = 20_000;
 pub(crate) const FETCHED_BLOCKS_MAX: usize = 1_024;
 /// Bytes of the records that one holder sends for such a request.
 pub(crate) const FETCHED_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// Reads of series that run or wait for their turn; further ones are refused immediately.
-pub(crate) const SERIES_READS_MAX: usize = 1_024;
-/// Stack of a PromQL query's thread. The deepest query needs about 1 MiB, and pages that are not touched cost nothing.
-pub const PROMQL_STACK_BYTES: usize = 16 * 1024 * 1024;
+/// Queued reads of series of one client; further ones are refused immediately.
+pub(crate) const SERIES_READS_WAITING_MAX: usize = 1_024;
+/// Stack of a query's own thread. The deepest PromQL needs about 1 MiB, and pages that are not touched cost nothing.
+pub const QUERY_STACK_BYTES: usize = 16 * 1024 * 1024;
+/// Bytes of the name of a text, and of a field, that each error in a rule repeats.
+pub(crate) const RULE_FAULT_NAME_BYTES_MAX: usize = 1_024;
 /// Groups of metric rules that are evaluated at once.
 pub const RULE_GROUPS_AT_ONCE_MAX: usize = 2;
 /// How long the query of a metric rule may take.

@@ -1,10 +1,9 @@
 //! Constructs the subsystems, each from what it needs, and lists them in the order in which they start.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
 use std::time::Instant;
 
-use tokio::sync::{Semaphore, broadcast};
+use tokio::sync::broadcast;
 use vigil_backend::TailBatch;
 use vigil_crdt::Recovered;
 use vigil_crdt_rocksdb::RocksStore;
@@ -60,6 +59,7 @@ use crate::index::indexing::progress::IndexProgress;
 use crate::index::promql::Promql;
 use crate::index::remote::Remote;
 use crate::index::scraping::Scraping;
+use crate::index::search::admission::Admission;
 use crate::index::search::first_pages::FirstPages;
 use crate::index::search::pool::Pool;
 use crate::index::search::queries::Queries;
@@ -313,8 +313,7 @@ fn queries(foundation: &Foundation, parts: &Parts) -> Result<Arc<Queries>, RunEr
         limits: settings.query.clone(),
         span_cache: SpanCache::new(memory.limit()),
         memory,
-        permits: Arc::new(Semaphore::new(settings.query.concurrency)),
-        waiting: AtomicUsize::new(0),
+        admission: Admission::new(settings.query.concurrency),
         tally: Tally::default(),
     }))
 }

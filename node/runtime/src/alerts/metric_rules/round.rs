@@ -9,7 +9,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
-use vigil_backend::{MetricRuleHealth, PromqlBackend, PromqlFailure};
+use vigil_backend::{MetricRuleHealth, PromqlBackend, PromqlFailure, requester};
+use vigil_index::Requester;
 use vigil_metrics::Samples;
 use vigil_metrics::query::SeriesScope;
 use vigil_metrics::rules::{
@@ -143,7 +144,7 @@ impl<'a> Round<'a> {
         let rule = &group.rules[position];
         if let Some(missing) = self.missing.clone() {
             let group = group.clone();
-            let supervisor = self.shared.queries.memory.supervise();
+            let supervisor = self.shared.queries.memory.supervise(Requester::Rules);
             let _cancel = supervisor.stop_on_drop();
             let found = blocking(move || missing.doubts(&group.rules[position], &supervisor));
             *doubts = tokio::time::timeout(RULE_QUERY_TIME_MAX, found).await.map_err(|_| RuleError::Timeout)???;
@@ -314,6 +315,7 @@ impl<'a> Round<'a> {
 
     async fn query(&self, query: Query, times: Times) -> Result<Answer, RuleError> {
         let read = self.shared.promql.evaluate(SeriesScope::unlimited(), query, times, Options::default());
+        let read = requester::scope(Requester::Rules, read);
         Ok(tokio::time::timeout(RULE_QUERY_TIME_MAX, read).await.map_err(|_| RuleError::Timeout)??.value)
     }
 

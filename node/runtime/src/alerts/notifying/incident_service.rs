@@ -12,7 +12,7 @@ use vigil_backend::{
     SilenceOrder, SilenceState, SilenceStatus, fail, find_by_prefix,
 };
 use vigil_model::{Class, Hash, IncidentId, RecordBuilder, Records, Severity, SilenceId, Timestamp};
-use vigil_respond::{Action, ActionKind, Decision, LabelMatcher, Labels, Notifier, Silence};
+use vigil_respond::{Action, ActionKind, Case, Decision, LabelMatcher, Labels, Notifier, Silence};
 
 use super::risks::risks;
 use super::{Call, CallQueue, Responder, responses, test_notification};
@@ -170,11 +170,12 @@ impl AlertBackend for IncidentService {
         let service = self.clone();
         Box::pin(async move {
             let tests = tests(&filter.tests)?;
-            let read = move |responder: &mut Responder| {
-                responses::incidents_passing(&responder.notifier, &tests, clock::now())
-            };
-            let passing = service.call(read).await?.into_iter();
-            Ok(passing.filter(|incident| matches_filter(&filter, incident)).take(filter.limit).collect())
+            let read = |responder: &mut Responder| responses::incidents_with_cases(&responder.notifier, clock::now());
+            let all = service.call(read).await?.into_iter();
+            // Here, slow regular expressions do not hold up the notifier's thread.
+            let passes = |case: &Case| tests.iter().all(|test| case.shows(test));
+            let passing = all.filter(|(case, status)| matches_filter(&filter, status) && passes(case));
+            Ok(passing.map(|(_, status)| status).take(filter.limit).collect())
         })
     }
 

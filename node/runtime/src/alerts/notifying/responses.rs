@@ -1,6 +1,7 @@
 //! Converts incidents and silences to their API form.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use vigil_anomaly::Chart;
 use vigil_backend::{
@@ -11,7 +12,7 @@ use vigil_model::tree::Content;
 use vigil_model::{IncidentId, SilenceId, Timestamp};
 use vigil_respond::alerts::AlertDetails;
 use vigil_respond::{
-    Action, ActionKind, Decision, Destination, Ending, Incident, LabelMatcher, Labels, Notifier, Recorded, Settings,
+    Action, ActionKind, Case, Decision, Destination, Ending, Incident, Labels, Notifier, Recorded, Settings,
     SilenceState, State, TimelineEntry,
 };
 
@@ -23,16 +24,18 @@ const GROUPED_MAX: usize = 20;
 
 /// Returns all incidents, most recently changed first.
 pub(super) fn incidents(notifier: &Notifier, now: Timestamp) -> Vec<IncidentStatus> {
-    incidents_passing(notifier, &[], now)
+    incidents_with_cases(notifier, now).into_iter().map(|(_, status)| status).collect()
 }
 
-/// Returns the incidents that pass all tests, most recently changed first.
-pub(super) fn incidents_passing(notifier: &Notifier, tests: &[LabelMatcher], now: Timestamp) -> Vec<IncidentStatus> {
+/// Like [`incidents`], each with its case.
+pub(super) fn incidents_with_cases(notifier: &Notifier, now: Timestamp) -> Vec<(Arc<Case>, IncidentStatus)> {
     let mut all = notifier.incidents(now);
     all.sort_by_key(|incident| (std::cmp::Reverse(incident.changed), incident.id));
     let inhibited = notifier.inhibited(&all);
-    let passing = all.iter().zip(inhibited).filter(|(incident, _)| tests.iter().all(|test| incident.case.shows(test)));
-    passing.map(|(incident, by)| status(notifier, incident, by, now)).collect()
+    all.iter()
+        .zip(inhibited)
+        .map(|(incident, by)| (incident.case.clone(), status(notifier, incident, by, now)))
+        .collect()
 }
 
 /// Returns an incident with its timeline, by id or alias.

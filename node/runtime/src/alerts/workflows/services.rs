@@ -4,8 +4,8 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use tokio::sync::oneshot;
-use vigil_backend::{ClusterFailure, FailureKind, QueryFailure, QueryRequest, SearchBackend};
-use vigil_index::Row;
+use vigil_backend::{ClusterFailure, FailureKind, QueryFailure, QueryRequest, SearchBackend, requester};
+use vigil_index::{Requester, Row};
 use vigil_model::{Class, EventId, IncidentId};
 use vigil_query::{Permission, Query};
 use vigil_respond::channel::Request;
@@ -23,6 +23,8 @@ const TIMED_OUT: &str = "the step's timeout has passed";
 struct LiveServices {
     workflows: Workflows,
     deadline: Instant,
+    /// The client of a dry run, or else the node.
+    requester: Requester,
 }
 
 impl Workflows {
@@ -32,7 +34,8 @@ impl Workflows {
         time: Duration,
         work: impl FnOnce(&dyn Services) -> T + Send + 'static,
     ) -> Result<T, StepError> {
-        let services = LiveServices { workflows: self.clone(), deadline: Instant::now() + time };
+        let services =
+            LiveServices { workflows: self.clone(), deadline: Instant::now() + time, requester: requester::current() };
         let (reply, result) = oneshot::channel();
         let thread = std::thread::Builder::new().name("vigil-workflow".to_owned());
         thread.spawn(move || drop(reply.send(work(&services)))).map_err(StepError::unavailable)?;
@@ -95,6 +98,7 @@ impl LiveServices {
     /// Runs a future on the node's runtime, and waits for it until the deadline.
     fn wait<T: Send + 'static>(&self, work: impl Future<Output = T> + Send + 'static) -> Result<T, StepError> {
         let (reply, result) = crossbeam_channel::bounded(1);
+        let work = requester::scope(self.requester, work);
         let task = self.workflows.runtime.spawn(async move { drop(reply.send(work.await)) });
         let done = result.recv_deadline(self.deadline);
         task.abort();

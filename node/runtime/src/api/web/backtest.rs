@@ -3,16 +3,17 @@
 use std::sync::Arc;
 
 use tokio::runtime::Handle;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 use vigil_backend::{
-    BacktestOrder, BacktestResult, ClusterFailure, FailureKind, QueryAnswer, QueryFailure, QueryRequest, fail,
+    BacktestOrder, BacktestResult, ClusterFailure, FailureKind, FairShare, QueryAnswer, QueryFailure, QueryRequest,
+    fail, requester,
 };
 use vigil_client::row::Row;
 use vigil_index::Cursor;
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_model::{Class, Record, Timestamp};
 use vigil_query::common::Sites;
-use vigil_query::{Filter, TimeRange};
+use vigil_query::{Filter, RegexBudget, TimeRange};
 
 use crate::alerts::backtest::{self, Events, record_of};
 use crate::base::clock;
@@ -26,11 +27,11 @@ const RULES_MAX: usize = 16;
 
 pub(super) async fn run(
     queries: Arc<Queries>,
-    places: Arc<Semaphore>,
+    places: FairShare,
     sites: Sites,
     order: BacktestOrder,
 ) -> Result<Vec<BacktestResult>, ClusterFailure> {
-    let place = places.acquire_owned().await.expect("it is never closed");
+    let place = places.take(requester::current()).await;
     let (_wanted, caller) = watch::channel(());
     let events = Local { queries, sites, order, asked: clock::now(), runtime: Handle::current(), caller };
     let work = move || {
@@ -53,7 +54,7 @@ struct Local {
 
 impl Local {
     fn test(&self) -> Result<Vec<BacktestResult>, ClusterFailure> {
-        let (rules, refused) = vigil_detect::read("rule", &self.order.text);
+        let (rules, refused) = RegexBudget::of_request().cover(|| vigil_detect::read("rule", &self.order.text));
         if let Some(fault) = refused.first() {
             return Err(fail(
                 FailureKind::Invalid,

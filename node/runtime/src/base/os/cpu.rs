@@ -10,12 +10,19 @@ pub fn of_this_thread() -> Duration {
     Duration::new(u64::try_from(used.tv_sec).unwrap_or(0), u32::try_from(used.tv_nsec).unwrap_or(0))
 }
 
-/// Lowers the priority of the current thread. Does nothing on systems that only have per-process priorities.
-pub(crate) fn lower_priority(by: i32) {
+/// Raises the niceness of the current thread to at least `niceness`. Does nothing on systems that only have per-process
+/// priorities.
+pub(crate) fn lower_priority(niceness: i32) {
     #[cfg(target_os = "linux")]
-    if let Err(error) = rustix::process::setpriority_process(Some(rustix::thread::gettid()), by) {
-        tracing::debug!(%error, "cannot lower the thread priority");
+    {
+        use rustix::process::{getpriority_process, setpriority_process};
+
+        let thread = Some(rustix::thread::gettid());
+        let lower = |inherited: i32| setpriority_process(thread, niceness.max(inherited));
+        if let Err(error) = getpriority_process(thread).and_then(lower) {
+            tracing::debug!(%error, "cannot lower the thread priority");
+        }
     }
     #[cfg(not(target_os = "linux"))]
-    let _ = by;
+    let _ = niceness;
 }

@@ -13,7 +13,7 @@ use super::arrivals::Arrivals;
 use super::{Privacy, orphans};
 use crate::base::clock;
 use crate::base::error::source_error;
-use crate::base::task::blocking;
+use crate::index::search::admission::Lane;
 use crate::index::search::queries::Queries;
 use crate::index::search::snapshot::Snapshot;
 use crate::index::search::source::Source;
@@ -29,14 +29,10 @@ impl Privacy {
     ) -> Result<SeriesMatches, QueryFailure> {
         let queries = self.queries.clone();
         queries.shared.startup_barrier.wait().await;
-        let slot = queries.admit().await?;
-        let supervisor = queries.memory.supervise();
+        let slot = queries.admission.admit(Lane::Events).await?;
+        let supervisor = queries.supervise();
         let _cancel = supervisor.stop_on_drop();
-        blocking(move || {
-            let _slot = slot;
-            search(&queries, permitted, &stored, &earlier, &supervisor)
-        })
-        .await?
+        slot.run(move || search(&queries, permitted, &stored, &earlier, &supervisor)).await?
     }
 }
 

@@ -128,7 +128,7 @@ impl Bodies<'_> {
             _ => Wanted::Matching(encode_query(self.permitted, &|node| *node == log.node)),
         };
         let lacking = Lacking { required: asked.clone(), archived: Share::default() };
-        let request = records_call::request(class, lacking, &wanted, &self.queries.memory.supervise());
+        let request = records_call::request(class, lacking, &wanted, &self.queries.supervise());
         let gathered = self.queries.remote.start(request).wait()?;
 
         let unsent = |seq| if gathered.unanswered.contains(&log, seq) { Body::Delayed } else { Body::None };

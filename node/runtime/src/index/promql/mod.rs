@@ -1,17 +1,13 @@
 //! Runs PromQL queries and the listings of Prometheus's API on the cluster's series.
 //!
-//! They share the slots, the memory budget, the metrics and the slow query log with the queries of events. The engine
-//! cannot pause between slices as those do, so each read has a thread of its own, at the priority of the query pool.
+//! They share the slots, the memory budget, the metrics and the slow query log with the queries of events.
 
 mod missing;
-mod queue;
 
 use std::cell::RefCell;
 use std::sync::Arc;
-use std::thread::Builder;
 use std::time::Instant;
 
-use tokio::sync::oneshot;
 use vigil_backend::{Covered, PromqlBackend, PromqlFailure, QueryFailure, SeriesLimits, SeriesRead};
 use vigil_index::Supervisor;
 use vigil_metrics::index::loan::BorrowingReader;
@@ -23,12 +19,10 @@ use vigil_promql::{Answer, Engine, LabelSet, Options, Query, StorageError, Times
 
 pub(crate) use self::missing::IncompleteMember;
 use self::missing::MissingMembers;
-use self::queue::Queue;
 use crate::base::clock;
-use crate::base::limits::PROMQL_STACK_BYTES;
 use crate::base::os::cpu;
 use crate::index::remote::Elsewhere;
-use crate::index::search::pool::NICE;
+use crate::index::search::admission::Lane;
 use crate::index::search::queries::Queries;
 use crate::index::search::query_metrics::QueryTime;
 use crate::index::series::{Lenders, SeriesStore};
@@ -43,7 +37,6 @@ const MEMORY_BYTES_PER_SAMPLE: u64 = 32;
 pub(crate) struct Promql {
     store: SeriesStore,
     queries: Arc<Queries>,
-    queue: Arc<Queue>,
 }
 
 /// A read, which runs on its own thread.
@@ -56,8 +49,7 @@ impl<T, F> Read<T> for F where
 
 impl Promql {
     pub(crate) fn new(store: SeriesStore, queries: Arc<Queries>) -> Promql {
-        let queue = Arc::new(Queue::new(queries.limits.concurrency));
-        Promql { store, queries, queue }
+        Promql { store, queries }
     }
 
     /// Returns the members of which this node may lack samples up to `time`.
@@ -93,20 +85,17 @@ impl Promql {
     /// query log.
     fn request<T: Send + 'static>(&self, scope: SeriesScope, description: String, read: impl Read<T>) -> SeriesRead<T> {
         let promql = self.clone();
-        let queue = self.queue.clone();
         Box::pin(async move {
             promql.queries.shared.startup_barrier.wait().await;
-            let _turn = queue.turn().await?;
-            let slot = promql.queries.admit().await?;
+            let slot = promql.queries.admission.admit(Lane::Series).await?;
             // Taken before the data, which can only grow meanwhile.
             let members = MissingMembers::now(&promql.queries);
-            let supervisor = promql.queries.memory.supervise();
+            let supervisor = promql.queries.supervise();
             let of_class = |class| Elsewhere::new(&promql.queries, class, &supervisor).map_err(QueryFailure::from);
             let (samples_elsewhere, spans_elsewhere) = (of_class(Class::Metrics)?, of_class(Class::Traces)?);
             let own = promql.store.reader(supervisor.clone()).await;
             let _cancel = supervisor.stop_on_drop();
-            on_own_thread(move || {
-                let _slot = slot;
+            slot.run(move || {
                 let begun = Instant::now();
                 let queries = &*promql.queries;
                 let lenders = Lenders { queries, elsewhere: &samples_elsewhere, supervisor: &supervisor, author: None };
@@ -150,19 +139,6 @@ fn covered<T>(
     let warning = |missing| missing::warning(missing, elsewhere.reads_cold_storage());
     let warnings = missing.iter().map(warning).chain(of_index).collect();
     Ok(Covered { value: found.value, warnings, infos })
-}
-
-/// Runs `work` at the priority of the query pool, with a stack that holds the deepest query.
-async fn on_own_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, PromqlFailure> {
-    let (sender, receiver) = oneshot::channel();
-    let run = move || {
-        cpu::lower_priority(NICE);
-        // The receiver is gone if the caller has left.
-        let _ = sender.send(work());
-    };
-    let thread = Builder::new().name("vigil-promql".to_owned()).stack_size(PROMQL_STACK_BYTES);
-    thread.spawn(run).map_err(PromqlFailure::Thread)?;
-    receiver.await.map_err(|_| PromqlFailure::Panicked)
 }
 
 impl PromqlBackend for Promql {

@@ -13,7 +13,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use tokio::task::AbortHandle;
-use vigil_index::{QueryError, Supervisor};
+use vigil_index::{QueryError, Requester, Supervisor};
 use vigil_model::{Class, ClassSet, NodeId, RequestId};
 
 use super::failover::Failover;
@@ -88,6 +88,10 @@ impl Remote {
         if request.lacking.is_empty() {
             return Gathered::unanswered(Share::default());
         }
+        let _permit = match request.supervisor.requester() {
+            client @ Requester::Client(_) => Some(self.asking.take(client).await),
+            _ => None,
+        };
         let request = Arc::new(request);
         let blocks = request.lacking.all();
         let hints = self.hints.recent(request.class, &blocks).await;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use vigil_backend::{HolderCheck, Missing, QueryFailure};
+use vigil_backend::{HolderCheck, Missing, QueryFailure, requester};
 use vigil_model::{Class, NodeId};
 use vigil_query::TimeRange;
 
@@ -59,7 +59,7 @@ impl Remote {
             lacking: Lacking { required, ..Lacking::default() },
             question: Vec::new(),
             decode: Box::new(|_, _| Ok(())),
-            supervisor: self.memory.supervise(),
+            supervisor: self.memory.supervise(requester::current()),
         }
     }
 

@@ -24,8 +24,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::runtime::Handle;
-use tokio::sync::Semaphore;
-use vigil_backend::Metrics;
+use vigil_backend::{FairShare, Metrics};
 use vigil_crdt::LogStore;
 use vigil_index::QueryMemory;
 use vigil_model::{Class, ClassSet};
@@ -65,9 +64,12 @@ pub(crate) struct Remote {
     hints: HintCache,
     /// One permit per running answer to a member. If they shared those of this node's own queries, two busy nodes would
     /// wait for each other.
-    answering: Arc<Semaphore>,
+    answering: FairShare,
     /// The same for the answers that other members need for theirs.
-    answering_holders: Arc<Semaphore>,
+    answering_holders: FairShare,
+    /// One permit per request to holders on behalf of a client. A holder cannot tell a client's from a rule's, so one
+    /// client gets only half of what a holder works on at once.
+    asking: FairShare,
     counters: Counters,
 }
 
@@ -100,8 +102,9 @@ impl Remote {
             runtime: foundation.runtime.clone(),
             memory,
             hints: HintCache::new(foundation.admin.core.clone()),
-            answering: Arc::new(Semaphore::new(settings.concurrency)),
-            answering_holders: Arc::new(Semaphore::new(settings.concurrency)),
+            answering: FairShare::new(settings.concurrency),
+            answering_holders: FairShare::new(settings.concurrency),
+            asking: FairShare::new(settings.concurrency.div_ceil(2)),
             settings,
             has_disk_limit: foundation.settings.storage.drops_when_full(),
             counters: Counters::default(),

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::Semaphore;
-use vigil_index::Supervisor;
+use vigil_backend::FairShare;
+use vigil_index::{Requester, Supervisor};
 use vigil_model::{Class, RequestId};
 
 use super::ask::Assignment;
@@ -68,7 +68,7 @@ impl Remote {
 
     fn serve_within(
         self: &Arc<Remote>,
-        permits: Arc<Semaphore>,
+        permits: FairShare,
         kind: Kind,
         work: impl Fn(&Asked) -> Result<Answered, CallRefusal> + Send + Sync + 'static,
     ) {
@@ -83,7 +83,7 @@ impl Remote {
     async fn answer(
         self: Arc<Remote>,
         call: Call,
-        permits: Arc<Semaphore>,
+        permits: FairShare,
         work: impl FnOnce(&Asked) -> Result<Answered, CallRefusal> + Send + 'static,
     ) -> Result<(), CallRefusal> {
         let (assignment, question) =
@@ -98,9 +98,10 @@ impl Remote {
             return Err(failed("it knows of no grant for these events"));
         }
         self.wait_for_erasures(&erasures).await?;
+        let member = Requester::Member(call.caller);
         // The transport limits how many calls can wait here.
-        let permit = permits.acquire_owned().await.map_err(|_| failed("the node is stopping"))?;
-        let supervisor = self.memory.supervise();
+        let permit = permits.take(member).await;
+        let supervisor = self.memory.supervise(member);
         let _cancel = supervisor.stop_on_drop();
         let asked = Asked { class, share, is_restricted, question: question.to_vec(), supervisor: supervisor.clone() };
         let answered = blocking(move || {

@@ -1,5 +1,6 @@
 //! Runs queries against the index, the in-memory buffer and the log, and on other members for what is not here.
 
+pub(crate) mod admission;
 mod definitions_call;
 mod fetched_bodies;
 pub(crate) mod first_pages;

@@ -1,7 +1,8 @@
 //! The query thread pool, which shares the CPUs among all queries.
 //!
-//! Running queries form one queue. A worker takes a slice of the first query, which then moves to the back, so a short
-//! query finishes quickly however long the others are. Workers have a lower priority than the ingest threads.
+//! Running queries form one queue. A worker takes a slice of the first query, which then moves to the back with all
+//! others of its requester. So a short query finishes quickly, however long and however many another's are. Workers have
+//! a lower priority than the ingest threads.
 //!
 //! The caller of a query waits on its own thread, never on a worker, so no query can starve another or its own
 //! subqueries. A slice can take seconds if its pipes multiply rows. While all workers are held up like that, a query
@@ -169,6 +170,8 @@ impl JobQueue {
                     waiting.jobs.push_back(job.clone());
                 }
                 if let Some((slice, partial)) = taken {
+                    let served = job.execution.supervisor().requester();
+                    waiting.jobs.make_contiguous().sort_by_key(|job| job.execution.supervisor().requester() == served);
                     return Some((job, slice, partial));
                 }
             }

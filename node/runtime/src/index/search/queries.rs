@@ -1,16 +1,15 @@
 //! Runs queries: admission, a snapshot of the node's data, execution in the pool, and slow query logging.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use vigil_backend::{Coverage, Missing, QueryAnswer, QueryFailure, QueryRequest};
+use vigil_backend::{Coverage, Missing, QueryAnswer, QueryFailure, QueryRequest, requester};
 use vigil_crdt::LogStore;
-use vigil_index::{Options, Postings, QueryError, QueryMemory, Sources, Supervisor};
+use vigil_index::{Options, Postings, QueryError, QueryMemory, Requester, Sources, Supervisor};
 use vigil_model::{Class, NodeId};
 use vigil_settings::QuerySettings;
 
+use super::admission::{Admission, Lane};
 use super::first_pages::FirstPages;
 use super::pool::Pool;
 use super::query_metrics::{QueryTime, Tally};
@@ -21,7 +20,6 @@ use super::trace;
 use super::unindexed::{IndexView, Unindexed};
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
-use crate::base::limits::QUERIES_WAITING_MAX;
 use crate::base::os::{cpu, memory};
 use crate::base::shared::Shared;
 use crate::base::task::blocking;
@@ -32,9 +30,6 @@ use crate::crdt::retention::RetentionTracker;
 use crate::index::indexing::follower::Published;
 use crate::index::remote::{Elsewhere, Remote};
 use crate::index::traces::{Copies, SpanCache, Spans};
-
-/// How long a query may wait for a slot before it is refused.
-const TIME_LIMIT: Duration = Duration::from_secs(2);
 
 /// `query.memory: auto` is the available memory divided by this. The rest is for ingest, the index and the page cache.
 const MEMORY_SHARE: u64 = 4;
@@ -68,10 +63,7 @@ pub(crate) struct Queries {
     pub(crate) limits: QuerySettings,
     pub(crate) memory: Arc<QueryMemory>,
     pub(crate) span_cache: SpanCache,
-    /// One permit per running query.
-    pub(crate) permits: Arc<Semaphore>,
-    /// Number of queries waiting for a permit.
-    pub(crate) waiting: AtomicUsize,
+    pub(crate) admission: Admission,
     pub(crate) tally: Tally,
 }
 
@@ -94,9 +86,9 @@ impl Queries {
         self.answer_within(Reach::Cluster, request).await
     }
 
-    /// Like [`Queries::answer`], for work that every member does on its own bodies.
+    /// Like [`Queries::answer`], for an erasure, which every member performs on its own bodies.
     pub(crate) async fn answer_alone(self: Arc<Queries>, request: QueryRequest) -> Result<QueryAnswer, QueryFailure> {
-        self.answer_within(Reach::ThisNode, request).await
+        requester::scope(Requester::Erasure, self.answer_within(Reach::ThisNode, request)).await
     }
 
     async fn answer_within(
@@ -107,17 +99,14 @@ impl Queries {
         let span = trace::query_span(&request);
         let arrived = Instant::now();
         self.shared.startup_barrier.wait().await;
-        let permit = self.admit().await.inspect_err(|failure| span.in_scope(|| trace::log_failure(failure)))?;
+        let admitted = self.admission.admit(Lane::Events).await;
+        let slot = admitted.inspect_err(|failure| span.in_scope(|| trace::log_failure(failure)))?;
         span.in_scope(|| tracing::debug!(waited_ms = arrived.elapsed().as_millis(), "started a query"));
-        let supervisor = self.memory.supervise();
+        let supervisor = self.supervise();
         let _cancel = supervisor.stop_on_drop();
         let queries = self.clone();
-        let answer = blocking(move || {
-            let answer = span.in_scope(|| queries.timed(&request, reach, &supervisor));
-            drop(permit);
-            answer
-        });
-        let answer = answer.await.unwrap_or_else(|error| Err(error.into()));
+        let work = move || span.in_scope(|| queries.timed(&request, reach, &supervisor));
+        let answer = slot.run(work).await.and_then(|answer| answer);
         if let Some(damage) = answer.as_ref().ok().and_then(|answer| answer.answer.problems.last()) {
             self.shared.damage.lock().clone_from(damage);
         }
@@ -125,21 +114,9 @@ impl Queries {
         answer
     }
 
-    /// Acquires a permit, with a timeout.
-    pub(crate) async fn admit(&self) -> Result<OwnedSemaphorePermit, QueryFailure> {
-        let permits = self.permits.clone();
-        if let Ok(permit) = permits.clone().try_acquire_owned() {
-            return Ok(permit);
-        }
-        let busy = QueryFailure::Busy { running: self.limits.concurrency };
-        let place = Place::of(&self.waiting);
-        if place.before >= QUERIES_WAITING_MAX {
-            return Err(busy);
-        }
-        match tokio::time::timeout(TIME_LIMIT, permits.acquire_owned()).await {
-            Ok(Ok(permit)) => Ok(permit),
-            Ok(Err(_)) | Err(_) => Err(busy),
-        }
+    /// Returns the supervisor for a new query of the current requester.
+    pub(crate) fn supervise(&self) -> Supervisor {
+        self.memory.supervise(requester::current())
     }
 
     fn timed(
@@ -172,7 +149,7 @@ impl Queries {
         work: impl FnOnce(&Queries, &Supervisor) -> Result<T, QueryFailure> + Send + 'static,
     ) -> Result<T, QueryFailure> {
         self.shared.startup_barrier.wait().await;
-        let supervisor = self.memory.supervise();
+        let supervisor = self.supervise();
         let _cancel = supervisor.stop_on_drop();
         blocking(move || work(&self, &supervisor)).await?
     }
@@ -306,23 +283,5 @@ impl Queries {
             supervisor,
             spread: None,
         })
-    }
-}
-
-/// A position in the wait queue, released on drop.
-struct Place<'a> {
-    waiting: &'a AtomicUsize,
-    before: usize,
-}
-
-impl Place<'_> {
-    fn of(waiting: &AtomicUsize) -> Place<'_> {
-        Place { waiting, before: waiting.fetch_add(1, Ordering::Relaxed) }
-    }
-}
-
-impl Drop for Place<'_> {
-    fn drop(&mut self) {
-        self.waiting.fetch_sub(1, Ordering::Relaxed);
     }
 }

@@ -52,7 +52,7 @@ impl SearchBackend for SearchService {
     }
 
     fn supervise_query(&self) -> vigil_index::Supervisor {
-        self.queries.memory.supervise()
+        self.queries.supervise()
     }
 
     fn events(

@@ -116,10 +116,13 @@ impl SeriesStore {
 /// Makes the selectors of a reader count against `query.memory`, and end with the query.
 fn metered(reader: IndexReader, supervisor: Supervisor) -> IndexReader {
     let held = Mutex::new(supervisor.reserve(0));
-    reader.with_meter(Arc::new(move |bytes| {
-        held.lock().set(bytes);
-        supervisor.check().map_err(StorageError::from)
-    }))
+    reader.with_meter(
+        supervisor.stop_flag(),
+        Arc::new(move |bytes| {
+            held.lock().set(bytes);
+            supervisor.check().map_err(StorageError::from)
+        }),
+    )
 }
 
 impl SeriesBackend for SeriesStore {

@@ -22,8 +22,8 @@ pub(crate) use self::cache::SpanCache;
 pub(crate) use self::catalog::Spans;
 pub(crate) use self::copies::{Copies, SentCopies};
 use crate::base::subsystem::Subsystem;
-use crate::base::task::blocking;
 use crate::index::remote::Elsewhere;
+use crate::index::search::admission::Lane;
 use crate::index::search::queries::Queries;
 
 #[derive(Clone)]
@@ -93,11 +93,10 @@ impl TraceBackend for Traces {
         let queries = self.queries.clone();
         Box::pin(async move {
             queries.shared.startup_barrier.wait().await;
-            let slot = queries.admit().await?;
-            let supervisor = queries.memory.supervise();
+            let slot = queries.admission.admit(Lane::Events).await?;
+            let supervisor = queries.supervise();
             let _cancel = supervisor.stop_on_drop();
-            blocking(move || {
-                let _slot = slot;
+            slot.run(move || {
                 // Taken before the data, which can only grow meanwhile.
                 let members = queries.missing_members(Class::Traces);
                 let elsewhere = Elsewhere::new(&queries, Class::Traces, &supervisor)?;

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::AtomicUsize;
 
-use vigil_index::{MemoryLog, NoPostings, Options, Posting, QueryMemory, SourceError, Sources};
+use vigil_index::{MemoryLog, NoPostings, Options, Posting, QueryMemory, Requester, SourceError, Sources};
 use vigil_model::{
     BlockRef, BodyRef, Class, Epoch, LogId, LogNumber, NodeId, RecordBuilder, Records, Timestamp, Value,
 };
@@ -110,7 +110,7 @@ fn a_query_that_panics_harms_no_other() {
 fn a_query_that_is_stopped_reads_no_further() {
     let (bodies, postings) = world(40);
     let bodies = Arc::new(bodies);
-    let supervisor = QueryMemory::new(u64::MAX).supervise();
+    let supervisor = QueryMemory::new(u64::MAX).supervise(Requester::Node);
     supervisor.stop();
     let pool = Pool::start(2).expect("threads");
     let answer =
