@@ -61,6 +61,15 @@ def test_truncation_never_exposes_part_of_a_secret(secret):
         ('password="this is not for you" ok', 'password="#" ok'),
         ('user=password="x action=delete agent=y"', 'user=password="# action=delete agent=y"'),
         ("Cookie: a=b; Expires=Wed, 21 Oct 2031 07:28:00 GMT; c=d", "Cookie: #"),
+        ('secret="host=db user=ann dbname=x key=tulip"', 'secret="#"'),
+        ('secret="10.0.0.1 10.0.0.2 tulip"', 'secret="# 10.0.0.2 #"'),
+        ('password="a,10.0.0.1,tulip"', 'password="#"'),
+        ('password="my 2 dogs Zq81kfPw0s', 'password="# 2 dogs #'),
+        ("Cookie: a=b; ip=10.0.0.1, sid=tulip", "Cookie: #"),
+        ("Cookie: name=Ann Lee sid=Zq81kfPw0s", "Cookie: # Lee sid=#"),
+        ("password: 10.20.30.40", "password: #"),
+        ('ann,password="x,delete,/etc/shadow', 'ann,password="#,delete,/etc/shadow'),
+        ("sh -c password=xx mimikatz", "sh -c password=# mimikatz"),
         ("cookies={'sid': 'abc'}", "cookies={#}"),
         ("INSERT INTO u (id, password) VALUES (1, 'it''s')", "INSERT INTO u (id, password) VALUES (1, '#')"),
         ("UPDATE u SET password=? WHERE id=1", "UPDATE u SET password=? WHERE id=1"),
@@ -77,6 +86,12 @@ def test_text_patterns(text, clean):
 @pytest.mark.parametrize("rest", [" from 203.0.113.7 port 22 [preauth]", " 2001:db8::17", ' action=delete by="ann"'])
 def test_whoever_writes_part_of_a_text_cannot_hide_the_rest(opener, rest):
     assert sanitize(f"Invalid user {opener}{rest}").endswith(rest)
+
+
+@pytest.mark.parametrize("opener", ['password="', "password='x", "password=x7", "secret=["])
+@pytest.mark.parametrize("rest", ["|src=203.0.113.7|act=delete", "&ip=203.0.113.7&a=b", ",203.0.113.7,login failed"])
+def test_whoever_writes_one_column_cannot_hide_the_others(opener, rest):
+    assert sanitize(f"user={opener}{rest}").endswith(rest)
 
 
 def test_similar_names_and_colliding_keys_are_kept():

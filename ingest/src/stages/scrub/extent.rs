@@ -2,7 +2,8 @@
 //!
 //! Part of a line is often written by a stranger, as a user name is. The stranger can open a quote, a bracket or a key
 //! there, and close it in a later field. So a delimiter is trusted only if it is closed, and encloses neither an address
-//! nor other fields. Any other value ends where the line's own text seems to resume.
+//! nor other fields. Any other value ends where the line's own text seems to resume, and what may be secret
+//! beyond that point gets masks of its own.
 
 use std::net::IpAddr;
 use std::ops::Range;
@@ -11,6 +12,7 @@ use memchr::{memchr, memrchr};
 
 use super::bytes::{ahead, byte_at, byte_before, contains, has_at, is_one_of, run_end, run_start, word_at};
 use super::finding::{Cut, Kind};
+use super::heuristics::{is_opaque, like_a_password, of_all_kinds};
 use super::values::{Quote, is_name_byte, is_next_part};
 use super::words::{is_common, is_outcome};
 
@@ -26,6 +28,8 @@ const HEADER_PART_MAX: usize = 64;
 const COOKIE_BYTES_MAX: usize = 256;
 /// Parameters of `Authorization`, which some clients separate only by spaces.
 const PARAMETERS: &[&str] = &["nonce", "realm", "response", "signature", "signedheaders", "uri"];
+/// What separates the columns of a line, apart from spaces.
+const SEPARATORS: &[u8] = b",;|&";
 
 /// What a value starts with.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -36,46 +40,127 @@ enum Opening {
     Key,
 }
 
-/// Returns where a cut must end, so that it hides nothing of the surrounding line. The cut may become empty.
-pub(super) fn confined_end(text: &[u8], cut: &Cut) -> usize {
+/// Shortens a cut, possibly to nothing, so that it does not hide the surrounding line. Returns cuts for what may still be
+/// secret in the part that it gave up.
+pub(super) fn confine(text: &[u8], cut: &mut Cut) -> Vec<Cut> {
+    let rest = confined_end(text, cut)..cut.end;
+    if rest.is_empty() {
+        return Vec::new();
+    }
+    let spans = if is_ordinary_string(text, cut) {
+        around_addresses(text, cut.span())
+    } else if rest.start == cut.start {
+        Vec::new()
+    } else {
+        pieces(text, rest.clone()).filter(|piece| looks_secret(&text[piece.clone()])).collect()
+    };
+    cut.end = rest.start;
+    spans.into_iter().map(|span| Cut::new(span, cut.kind.clone(), cut.rule)).collect()
+}
+
+fn confined_end(text: &[u8], cut: &Cut) -> usize {
     if cut.start >= cut.end || !matches!(cut.kind, Kind::Named | Kind::Command | Kind::PrivateKey) {
         return cut.end;
     }
     if follows_empty_value(text, cut) {
         return cut.start;
     }
-    if gaps(text, cut.span()).next().is_none() {
-        return column_end(text, cut.span());
-    }
-    let Some(opening) = opening(text, cut) else {
-        // The earlier lines of a block are the secret's own.
-        let last_line = memrchr(b'\n', &text[cut.span()]).map_or(cut.start, |at| cut.start + at);
-        return gaps(text, last_line..cut.end).find(|gap| is_address(text, gap.end)).map_or(cut.end, |gap| gap.start);
-    };
+    let Some(opening) = opening(text, cut) else { return bare_end(text, cut.span()) };
     // The strings of an object may well have addresses, with more secrets after them.
     let is_object = opening == Opening::Bracket && text[cut.span()].iter().any(|byte| b"\"'".contains(byte));
     if is_closed(text, cut.span(), opening)
-        && (is_object || is_json_string(text, cut.span()) || !crosses_fields(text, cut.span()))
+        && (is_object
+            || is_json_string(text, cut.span())
+            || !(crosses_fields(text, cut.span()) || crosses_columns(text, cut)))
     {
         return cut.end;
     }
     let from = if opening == Opening::Key { key_material(text, cut.span()) } else { cut.start };
-    gaps(text, from..cut.end).find(|gap| !value_goes_on(text, gap, opening)).map_or(cut.end, |gap| gap.start)
+    let end = gaps(text, from..cut.end).find(|gap| !value_goes_on(text, gap, opening)).map_or(cut.end, |gap| gap.start);
+    let own_separator = before_name(text, cut);
+    let starts_column = |at: usize| {
+        let is_next_field = text[at] != b';' && is_field(text, at + 1);
+        at == cut.start || text[at] == own_separator || is_next_field || is_address_column(text, at + 1)
+    };
+    (from..end).find(|at| SEPARATORS.contains(&text[*at]) && starts_column(*at)).unwrap_or(end)
+}
+
+/// Ends a value without delimiters before a word or a column with an address: `password=x,203.0.113.7,22`.
+fn bare_end(text: &[u8], span: Range<usize>) -> usize {
+    // The earlier lines of a block are the secret's own.
+    let last_line = memrchr(b'\n', &text[span.clone()]).map_or(span.start, |at| span.start + at);
+    let is_cookie = |gap: &Range<usize>| byte_before(text, gap.start) == b';' && is_field(text, gap.end);
+    let address = gaps(text, last_line..span.end).find(|gap| is_address(text, gap.end) && !is_cookie(gap));
+    let end = address.map_or(span.end, |gap| gap.start);
+    // A list of cookies or parameters has separators of its own.
+    let value = &text[last_line..end];
+    let is_list = value.contains(&b';') || contains(value, ", ");
+    let mut columns = (last_line..end).take_while(|at| !is_list || text[*at] != b'=');
+    columns.find(|at| SEPARATORS.contains(&text[*at]) && is_address_column(text, at + 1)).unwrap_or(end)
 }
 
 /// Whether the cut is the next word of the line: `invalid user password= 203.0.113.7`, `user password= from …`.
 fn follows_empty_value(text: &[u8], cut: &Cut) -> bool {
-    let value = &text[cut.span()];
-    let is_next_word = text[..cut.start].ends_with(b"= ") && is_common(value) && byte_at(text, cut.end) == b' ';
+    let (before, value) = (&text[..cut.start], &text[cut.span()]);
+    let is_next_word = before.ends_with(b"= ") && is_common(value) && byte_at(text, cut.end) == b' ';
     let after_name = value.splitn(2, |byte| *byte == b'=').last().unwrap_or_default();
     let has_nothing_else = after_name.iter().all(|byte| byte.is_ascii_hexdigit() || b".:[]".contains(byte));
-    is_next_word || (byte_before(text, cut.start) == b' ' && has_nothing_else && is_address(text, cut.start))
+    // In `password: 10.20.30.40`, the space is usual and the address is the password.
+    let is_space_unusual = before.ends_with(b"= ") && !before.ends_with(b" = ");
+    let is_peer = is_space_unusual || is_field(text, cut.start) || has_at(text, cut.end, " port ");
+    is_next_word || (before.ends_with(b" ") && is_peer && has_nothing_else && is_address(text, cut.start))
 }
 
-/// Ends a value without spaces before a column with an address: `password=x,203.0.113.7,22`.
-fn column_end(text: &[u8], span: Range<usize>) -> usize {
-    let mut before_parameters = span.clone().take_while(|at| text[*at] != b'=');
-    before_parameters.find(|at| b",;|".contains(&text[*at]) && starts_with_address(&text[at + 1..])).unwrap_or(span.end)
+/// Returns the byte before the `name="` that leads to a cut.
+fn before_name(text: &[u8], cut: &Cut) -> u8 {
+    let name_end = run_start(text, cut.start, 4, |byte| b"=\\\"'`".contains(&byte));
+    byte_before(text, run_start(text, name_end, WORD_BYTES_MAX, is_name_byte))
+}
+
+/// Whether the cut starts in a column of the line, and reaches over another with an address.
+fn crosses_columns(text: &[u8], cut: &Cut) -> bool {
+    let before = before_name(text, cut);
+    let is_separator = |byte: u8| SEPARATORS.contains(&byte) && (before == b'=' || before == byte);
+    cut.span().any(|at| is_separator(text[at]) && is_address_column(text, at + 1))
+}
+
+/// Whether the cut is a closed string with no sign of a stranger, such as `user=password="` or `from 203.0.113.7`.
+fn is_ordinary_string(text: &[u8], cut: &Cut) -> bool {
+    let names_peer = |gap: Range<usize>| text[..gap.start].ends_with(b" from") && is_address(text, gap.end);
+    let is_string =
+        |opening| matches!(opening, Opening::Quote | Opening::Element) && is_closed(text, cut.span(), opening);
+    opening(text, cut).is_some_and(is_string)
+        && text[cut.start] != b' '
+        && before_name(text, cut) != b'='
+        && !gaps(text, cut.span()).any(names_peer)
+}
+
+/// Returns all of a span but the addresses after its first word, each with the byte on either side.
+fn around_addresses(text: &[u8], span: Range<usize>) -> Vec<Range<usize>> {
+    let mut parts = Vec::new();
+    let mut start = span.start;
+    for piece in pieces(text, span.clone()).skip(1).filter(|piece| is_address(&text[piece.clone()], 0)) {
+        parts.push(start..piece.start - 1);
+        start = piece.end + 1;
+    }
+    parts.push(start..span.end);
+    parts.retain(|part| !part.is_empty());
+    parts
+}
+
+/// Yields the words, names and values in a span.
+fn pieces(text: &[u8], span: Range<usize>) -> impl Iterator<Item = Range<usize>> {
+    let mut start = span.start;
+    text[span].split(|byte| byte.is_ascii_whitespace() || b",;|&=@\\\"'<>".contains(byte)).filter_map(move |piece| {
+        let range = start..start + piece.len();
+        start = range.end + 1;
+        (!piece.is_empty()).then_some(range)
+    })
+}
+
+/// Names of hosts and programs have digits too, so a password must also have both cases.
+fn looks_secret(piece: &[u8]) -> bool {
+    is_opaque(piece) || (like_a_password(piece) && of_all_kinds(piece))
 }
 
 fn opening(text: &[u8], cut: &Cut) -> Option<Opening> {
@@ -183,6 +268,14 @@ pub(super) fn header_goes_on(text: &[u8], at: usize) -> bool {
     if semicolon.is_some_and(|semicolon| byte_before(text, semicolon) != b' ' && is_next_part(text, semicolon)) {
         return true;
     }
+    let is_credential = |piece: Range<usize>| {
+        is_parameter(word(text, piece.start)) || (byte_before(text, piece.start) == b'=' && looks_secret(&text[piece]))
+    };
+    // A field that is no credential belongs to the line.
+    let reach = if is_field(next, 0) { 1 + next.len() } else { HEADER_PART_MAX };
+    if !resumes_sentence(next) && pieces(text, at..text.len().min(at + reach)).any(is_credential) {
+        return true;
+    }
     // Dates and quoted parameters have spaces of their own.
     let mut near = (at..text.len()).take(HEADER_PART_MAX);
     near.any(|at| has_at(text, at, " GMT") || (b";,".contains(&text[at]) && is_next_part(text, at)))
@@ -225,7 +318,16 @@ fn is_field(text: &[u8], at: usize) -> bool {
 fn is_address(text: &[u8], at: usize) -> bool {
     let word = word(text, at);
     let is_cookie = word.contains(&b'=') && word.contains(&b';');
-    !is_cookie && !is_parameter(word) && word.split(|byte| b"=[(".contains(byte)).any(starts_with_address)
+    let has_label = || word.splitn(2, |byte| *byte == b':').nth(1).is_some_and(starts_with_address);
+    !is_cookie
+        && !is_parameter(word)
+        && (word.split(|byte| b"=[(<".contains(byte)).any(starts_with_address) || has_label())
+}
+
+/// Whether the column at `at` is an IP address, with or without a name.
+fn is_address_column(text: &[u8], at: usize) -> bool {
+    let column = word(text, at).split(|byte| SEPARATORS.contains(byte)).next();
+    column.is_some_and(|column| is_address(column, 0))
 }
 
 fn starts_with_address(text: &[u8]) -> bool {
@@ -234,6 +336,6 @@ fn starts_with_address(text: &[u8]) -> bool {
     alphabets.into_iter().any(|inside| {
         let end = run_end(text, 0, WORD_BYTES_MAX, inside);
         let candidate = std::str::from_utf8(&text[..end]).unwrap_or_default().trim_end_matches(['.', ':']);
-        b" \t\r\n,;:|])\"'".contains(&byte_at(text, end)) && candidate.parse::<IpAddr>().is_ok()
+        b" \t\r\n,;:|&>])\"'".contains(&byte_at(text, end)) && candidate.parse::<IpAddr>().is_ok()
     })
 }

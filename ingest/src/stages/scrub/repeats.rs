@@ -19,6 +19,8 @@ const VALUES_MAX: usize = 64;
 const LENGTHS: std::ops::RangeInclusive<usize> = 6..=4096;
 /// Values at least this long are also masked inside other words.
 const DISTINCTIVE: usize = 10;
+/// A longer word is more likely a password than the name of a program.
+const PROGRAM_BYTES_MAX: usize = 10;
 
 #[derive(Default)]
 pub(crate) struct Repeats(Vec<(Finder<'static>, Reach)>);
@@ -32,12 +34,16 @@ pub(crate) enum Reach {
 }
 
 impl Reach {
-    /// Anyone who writes part of a text can put `password=` before a word or a path, to hide it from rules.
+    /// Anyone who writes part of a text can put `password=` before a program or a path, to hide it from rules.
     fn of(text: &[u8], cut: &Cut) -> Reach {
         let value = &text[cut.span()];
         let is_wording = value.iter().all(|byte| byte.is_ascii_alphabetic() || b" ./\\-_:".contains(byte));
+        let is_path = value.starts_with(b"/") || value.ends_with(b".exe") || value[1..].starts_with(b":\\");
+        let is_program =
+            cut.kind == Kind::Named && value.len() <= PROGRAM_BYTES_MAX && value.iter().all(u8::is_ascii_lowercase);
         let is_whole_field = value.len() == text.len();
-        if is_wording && !is_whole_field && !is_opaque(value) { Reach::Names } else { Reach::Everywhere }
+        let may_be_evidence = is_program || (is_wording && is_path && !is_opaque(value));
+        if may_be_evidence && !is_whole_field { Reach::Names } else { Reach::Everywhere }
     }
 }
 

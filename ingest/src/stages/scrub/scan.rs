@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::extent::confined_end;
+use super::extent::confine;
 use super::finding::{Cut, Kind};
 use super::named::{self, calls, prose, sql};
 use super::scrubber::Scrubber;
@@ -72,11 +72,18 @@ impl<'a> Scan<'a> {
             self.text
         };
         let mut found = self.recognise(text, trigger, hit);
+        let mut remains = Vec::new();
         for cut in self.cuts[known..].iter_mut().chain(&mut found) {
-            let end = confined_end(text, cut);
-            self.released += cut.end - end;
-            cut.end = end;
+            let end = cut.end;
+            remains.extend(confine(text, cut));
+            self.released += end - cut.end;
+            if cut.end == text.len() {
+                // A key or a token may go on beyond the short view. What is masked is not read again.
+                let is_material = |byte: &&u8| byte.is_ascii_alphanumeric() || b"+/=-_.\\\r\n".contains(byte);
+                cut.end += self.text[cut.end..].iter().take_while(is_material).count();
+            }
         }
+        self.cuts.append(&mut remains);
         found
     }
 

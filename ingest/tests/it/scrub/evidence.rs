@@ -110,3 +110,42 @@ fn secrets_that_resemble_the_rest_of_a_line_are_masked_whole() {
         token: «10.0.0.1:tulip»"#,
     );
 }
+
+#[test]
+fn secrets_next_to_addresses_and_fields_stay_masked() {
+    assert_masks(
+        usual(),
+        r#"secret="«host=db user=ann dbname=x key=tulip»"
+        secret="«10.0.0.1» 10.0.0.2 «tulip»"
+        password="«a,10.0.0.1,tulip»"
+        cut password="«my» 2 dogs «Zq81kfPw0s»
+        Cookie: «a=b; ip=10.0.0.1, sid=tulip»
+        Cookie: «name=Ann Lee sid=Zq81kfPw0s»
+        password: «10.20.30.40»
+        sshpass -p «10.20.30.40» ssh shop
+        password=«correct-horse-battery» failed: bad login «correct-horse-battery»
+        password=«PurpleTulip» failed for «PurpleTulip»"#,
+    );
+}
+
+#[test]
+fn a_forged_password_hides_neither_columns_nor_commands() {
+    assert_masks(
+        usual(),
+        r#"user=password="|src=203.0.113.7|act=delete
+        user=password="«x»&ip=203.0.113.7&act=delete
+        user=password="«x»|src=203.0.113.7|agent=y"
+        user=password=«x»|src=203.0.113.7|act=delete
+        ann,password=",203.0.113.7,login failed
+        ann,password="«x»,delete,/etc/shadow,gate.example
+        user password="«x» client:203.0.113.7 port 2
+        user password=«xx» sudo mimikatz sekurlsa
+        sh -c password=«xx» mimikatz sekurlsa"#,
+    );
+}
+
+#[test]
+fn many_open_brackets_do_not_expose_a_long_secret() {
+    let line = format!("{} password={}", "\"secret\":[x from ".repeat(100), "tulip7".repeat(100));
+    assert!(!usual().text(&line).contains("tulip"));
+}

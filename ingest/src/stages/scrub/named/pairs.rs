@@ -338,6 +338,11 @@ impl Pair {
         if !is_chosen || !is_unquoted || is_in_url || self.is_on_command_line(text) || first == REDACTED.as_bytes() {
             return None;
         }
+        // `password=x COMMAND` is valid in a shell.
+        let before = &text[self.name.start.saturating_sub(16)..self.name.start];
+        if [" -c ", "COMMAND=", "sudo ", "env "].into_iter().any(|shell| contains(before, shell)) {
+            return None;
+        }
         // Characters of two bytes. Scripts with longer ones write whole sentences without a space.
         let is_letter = |byte: u8| byte.is_ascii_alphabetic() || (0x80..0xe0).contains(&byte);
         let is_phrase = first.len() > 1 && first.iter().copied().all(is_letter);
@@ -352,7 +357,11 @@ impl Pair {
             };
             let has_small_letter = word.iter().any(|byte| byte.is_ascii_lowercase() || !byte.is_ascii());
             let is_alike = if is_phrase { has_small_letter } else { of_all_kinds(word) };
-            if !is_whole || !is_alike || resumes_sentence(word) {
+            if !is_whole
+                || !is_alike
+                || resumes_sentence(word)
+                || is_one_of(word, &["bash", "curl", "nc", "sh", "ssh", "sudo", "wget"])
+            {
                 break;
             }
             end = word_end;

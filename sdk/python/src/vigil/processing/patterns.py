@@ -41,6 +41,7 @@ _BARE_VALUE = re.compile(
     r"""((?:(?i:bearer|basic|token) +)?(?:\d[\d -]{7,24}\d(?!\S)"""
     r"""|(?:(?![&;,]"?[\w-]{1,64}"?[=:]|</|[,;)}](?:\s|\Z))\S)+))"""
 )
+_KEY_MATERIAL = re.compile(r"[\w+/=.\\\r\n-]+")
 _REST_OF_LINE = re.compile(r"([^\r\n]+)")
 _PLACEHOLDER = re.compile(r"(?:\?|%s|%\(\w+\)s|:[a-z_]\w*|\$\d{1,3})(?:::\w+)?[,;)]*")
 _URL_PASSWORD = re.compile(r"(://[^\s:/]{0,256}:)(?!\d+/)\S{1,1024}(?=@)")
@@ -116,7 +117,7 @@ def redact_assignments(text: str, is_secret: Callable[[str], bool]) -> str:
     """Redact the values in ``name=value``, ``"name": "value"``, ``--name value`` and ``<name>value``."""
     if not _ASSIGNMENT_HINT.search(text):
         return text
-    parts = []
+    secrets: list[tuple[int, int]] = []
     done = 0
     released = 0
     for match in _ASSIGNMENT.finditer(text):
@@ -132,31 +133,47 @@ def redact_assignments(text: str, is_secret: Callable[[str], bool]) -> str:
             value = (_REST_OF_LINE if header else _BARE_VALUE).match(text, match.end(), view)
             if not value or _PLACEHOLDER.fullmatch(value[0]) or value[0].startswith(("****-", "***-")):
                 continue
-        start, end = _secret_span(match[0], value)
-        released += max(value.end() - end, 0)
-        if start < end:
+        spans = _secret_spans(match[0], value)
+        released += max(value.end() - spans[0][1], 0)
+        done = spans[0][1]
+        # A key or a token may go on beyond the short view.
+        material = _KEY_MATERIAL.match(text, view) if done == view else None
+        if material:
+            done = material.end()
+            spans = [(spans[0][0], done)]
+        secrets += spans
+    return _redact_spans(text, secrets)
+
+
+def _redact_spans(text: str, spans: list[tuple[int, int]]) -> str:
+    parts = []
+    done = 0
+    for start, end in sorted(span for span in spans if span[0] < span[1]):
+        if start >= done:
             parts += [text[done:start], REDACTED]
-            done = end
+        done = max(done, end)
     return "".join(parts) + text[done:]
 
 
-def _secret_span(assignment: str, value: re.Match[str]) -> tuple[int, int]:
+def _secret_spans(assignment: str, value: re.Match[str]) -> list[tuple[int, int]]:
     text = value.string
     start, end = value.span(value.lastindex or 0)
     if value.re is _REST_OF_LINE:
-        return start, extent.header_end(text, start, end)
+        confined = extent.header_end(text, start, end)
+        return [(start, confined), *extent.generated_words(text, confined, end)]
     if value.re is _BARE_VALUE:
         # After an option or an environment variable, the next words are arguments or a command.
         is_on_command_line = assignment.startswith("-") or assignment.isupper()
-        return start, extent.bare_end(text, start, end, may_be_phrase=not is_on_command_line)
+        confined = extent.bare_end(text, start, end, may_be_phrase=not is_on_command_line)
+        return [(start, confined), *extent.generated_words(text, confined, end)]
     is_closed = end < value.endpos
     if value[0].startswith(("[", "{")):
         # The strings of an object may well have addresses, with more secrets after them.
         if is_closed and ('"' in value[0] or "'" in value[0]):
-            return start, end
+            return [(start, end)]
         # Otherwise the bracket closes one that the line itself has opened.
         is_closed = is_closed and f" {value[0][0]}" not in value[0]
-    return start, extent.delimited_end(text, start, end, is_closed=is_closed)
+    return extent.delimited_spans(text, start, end, is_closed=is_closed)
 
 
 def mask_emails(text: str) -> str:
