@@ -85,6 +85,8 @@ edge:
   # Edge nodes are restricted members. If you set `existingSecret`, name a second Secret here, whose key join-secret
   # has another value. Otherwise they get the first one, and join as full members.
   existingSecret: ""
+  # Set this to false while `image.tag` names release 375b0c6 or an earlier one, which cannot join in that way.
+  restricted: true
   # Holds each node's identity, its read positions and up to 3 GiB of events, in NAMESPACE/RELEASE below this path.
   hostPath: /var/lib/vigil-edge
   # Edge nodes inherit formats, pipeline, retention, alerts and web.public_url from `settings`, and the extra

@@ -11,10 +11,10 @@
 
 {{/*
 The Secret that admits edge nodes as restricted members. It is one of its own, because a kubelet can read all keys of a
-Secret that its pods mount. Empty without edge nodes, and for a release whose own Secret is the only one.
+Secret that its pods mount. Empty without restricted edge nodes, and for a release whose own Secret is the only one.
 */}}
 {{- define "vigil.edgeSecretName" -}}
-{{- if and .Values.edge.enabled (or .Values.edge.existingSecret (not .Values.existingSecret)) -}}
+{{- if and .Values.edge.enabled (ne (toString .Values.edge.restricted) "false") (or .Values.edge.existingSecret (not .Values.existingSecret)) -}}
 {{ .Values.edge.existingSecret | default (printf "%s-edge" (include "vigil.name" .)) }}
 {{- end -}}
 {{- end }}

@@ -120,7 +120,7 @@ fn configuration(release: &Release, layer_sha256: &str) -> Result<Value, Error> 
                 format!("VIGIL_DATA_DIR=/{DATA}"),
                 "VIGIL_HTTP=0.0.0.0:8080",
                 "VIGIL_INSECURE_HTTP=true",
-    "VIGIL_BOOTSTRAP__CLOSED=true",
+                "VIGIL_BOOTSTRAP__CLOSED=true",
             ],
             "ExposedPorts": { "8080/tcp": {}, "7701/udp": {}, "7702/udp": {} },
             "Volumes": { format!("/{DATA}"): {} },
