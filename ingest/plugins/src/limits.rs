@@ -16,6 +16,8 @@ pub const INTERVAL_MAX: Duration = Duration::from_secs(24 * 3_600);
 pub const MEMORY_USUAL: u64 = 512 << 20;
 /// Batches that wait for one plugin.
 pub const QUEUE_MAX: usize = 256;
+/// Batches that stand back after a transform has crashed, and batches that are searched for the cause.
+pub(crate) const DEFERRED_MAX: usize = 512;
 /// One line on stdout.
 pub const ANSWER_BYTES_MAX: usize = 16 << 20;
 /// The JSON of a cursor.

@@ -1,4 +1,4 @@
-//! The thread of one plugin, which runs its jobs in the order of their arrival, in two queues that take turns.
+//! The thread of one plugin, which runs its jobs from two queues that take turns.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -11,12 +11,12 @@ use tokio::sync::oneshot;
 
 use crate::files::Files;
 use crate::input::Progress;
-use crate::limits::QUEUE_MAX;
+use crate::limits::{DEFERRED_MAX, QUEUE_MAX};
 use crate::process::{Program, WATCH_INTERVAL};
 use crate::status::{PluginState, PluginStatus};
 use crate::supervisor::{Shared, Supervisor};
 use crate::transform::History;
-use crate::{Definition, PluginError, Storage};
+use crate::{Definition, Kind, PluginError, Storage};
 
 type Job = Box<dyn FnOnce(&mut State) + Send>;
 
@@ -75,7 +75,7 @@ impl Worker {
             program: Program::new(definition, log),
         });
         let (jobs, queue) = bounded(QUEUE_MAX);
-        let (searches, search_queue) = bounded(QUEUE_MAX);
+        let (searches, search_queue) = bounded(DEFERRED_MAX);
         let supervisor = Supervisor::new(Arc::clone(&shared));
         let spawned = thread::Builder::new().name("plugin".to_owned()).spawn(move || {
             stop_all(replaces);
@@ -139,17 +139,38 @@ fn work(supervisor: Supervisor, queue: &Receiver<Job>, searches: &Receiver<Job>)
     arrivals.recv(queue);
     arrivals.recv(searches);
     let program = Arc::clone(&state.supervisor.shared.program);
+    let mut deferred: Vec<Job> = Vec::new();
     while !program.is_stopping() {
         state.supervisor.maintain();
-        // After a timeout, the round is empty.
-        let _ = arrivals.ready_timeout(WATCH_INTERVAL);
-        let round = queue.try_iter().take(queue.len()).chain(searches.try_iter().take(1));
-        for job in round.take_while(|_| !program.is_stopping()) {
-            state.supervisor.maintain();
-            job(&mut state);
+        if deferred.is_empty() {
+            // After a timeout, the round is empty.
+            let _ = arrivals.ready_timeout(WATCH_INTERVAL);
+        }
+        for _ in 0..deferred.len() + queue.len() {
+            let Some(job) = deferred.pop().or_else(|| queue.try_recv().ok()) else { break };
+            let has_restarted = run(job, &mut state);
+            // Poison comes in bursts, so the batches right behind it are suspect, and the newest go first. The order
+            // of a sender's batches stays, since it waits for each.
+            if has_restarted && program.definition.kind == Kind::Transform {
+                deferred.extend(queue.try_iter().take(DEFERRED_MAX - deferred.len()));
+            }
+        }
+        if let Ok(job) = searches.try_recv() {
+            run(job, &mut state);
         }
     }
     state.supervisor.finish();
+}
+
+/// Runs a job unless the plugin is stopping, and returns whether it has cost a restart.
+fn run(job: Job, state: &mut State) -> bool {
+    if state.supervisor.shared.program.is_stopping() {
+        return false;
+    }
+    state.supervisor.maintain();
+    let starts = state.supervisor.status().starts;
+    job(state);
+    state.supervisor.status().starts > starts
 }
 
 fn first_status(definition: &Definition) -> PluginStatus {

@@ -1,6 +1,7 @@
 //! Runs real programs as plugins, without a node.
 
 use std::fs;
+use std::task::{Context, Waker};
 use std::time::{Duration, Instant};
 
 use serde_json::json;
@@ -243,4 +244,14 @@ async fn a_rejected_event_keeps_its_place_among_the_others() {
     assert_eq!(result.origins, [0, 1, 3, 4]);
     assert_eq!(column(&result, "do"), ["reject", "a", "reject", "b"]);
     assert_eq!(column(&result, "plugin.name"), ["it", "", "it", ""]);
+}
+
+#[tokio::test]
+async fn a_good_batch_overtakes_many_that_each_crash_the_plugin() {
+    let rig = Rig::unruly("timeout: 1m");
+    let mut bad: Vec<_> = (0..300).map(|_| Box::pin(rig.attempt(events(&["crash"])))).collect();
+    // The first poll puts a batch into the queue.
+    bad.retain_mut(|batch| batch.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
+    assert_eq!(column(&rig.run(&["a"]).await, "seen"), ["yes"]);
+    assert!(rig.plugins.statuses()[0].starts < 200, "it has waited for the others");
 }
