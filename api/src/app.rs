@@ -17,7 +17,9 @@ use vigil_signin::sso::Sso;
 
 use crate::auth::rates::Rates;
 use crate::http::failure::Failure;
-use crate::limits::{ANSWERS_UNREAD_BYTES_MAX, CONNECTIONS_USUAL, INGEST_REQUESTS_MAX, TAILS_MAX};
+use crate::limits::{
+    ANSWERS_UNREAD_BYTES_MAX, ANSWERS_UNREAD_BYTES_MIN, CONNECTIONS_USUAL, INGEST_REQUESTS_MAX, TAILS_MAX,
+};
 use crate::middleware::fairness::Fairness;
 use crate::middleware::metrics::Meter;
 use crate::router::NeedTable;
@@ -35,6 +37,10 @@ const ANSWER_COUNTED_BYTES_MIN: u64 = 64 * 1024;
 /// Bytes that a response holds until its client has read it, for bodies of unknown length.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct HeldBytes(pub(crate) u64);
+
+/// Marks a response whose memory its handler has reserved, so that the guard does not count it again.
+#[derive(Clone, Copy)]
+struct Reserved;
 
 /// Options of the HTTP server.
 #[derive(Clone, Debug)]
@@ -216,6 +222,7 @@ pub(crate) struct App {
     live_streams: FairShare,
     keyed_bytes: FairShare,
     answer_bytes: FairShare,
+    answer_bytes_max: usize,
 }
 
 impl App {
@@ -224,6 +231,9 @@ impl App {
         let places = ConnectionSlots::new(options.connections);
         // Starting from the clock keeps an earlier process's numbers smaller, and all of them exact as doubles.
         let first_receipt = u64::try_from(backend.now().0 / 1_000_000).unwrap_or_default();
+        let query_memory = backend.search().supervise_query().memory_limit().unwrap_or(u64::MAX);
+        let affordable = usize::try_from(query_memory / 4).unwrap_or(usize::MAX);
+        let answer_bytes_max = affordable.clamp(ANSWERS_UNREAD_BYTES_MIN, ANSWERS_UNREAD_BYTES_MAX);
         App {
             accounts: Accounts::of(&backend),
             assets: AssetCache::of(&options.assets),
@@ -241,7 +251,8 @@ impl App {
             tails: FairShare::new(TAILS_MAX),
             live_streams: FairShare::new(STREAMS_MAX),
             keyed_bytes: FairShare::new(KEYED_BYTES_MAX),
-            answer_bytes: FairShare::new(ANSWERS_UNREAD_BYTES_MAX),
+            answer_bytes: FairShare::new(answer_bytes_max),
+            answer_bytes_max,
         }
     }
 
@@ -277,17 +288,18 @@ impl App {
     }
 
     /// Reserves memory for a buffered response until its client has read it. Small responses are exempt.
-    pub(crate) fn held(&self, answer: Response) -> Result<Response, Failure> {
+    pub(crate) fn held(&self, mut answer: Response) -> Result<Response, Failure> {
         let written = answer.body().size_hint().exact();
         let bytes = written.or_else(|| answer.extensions().get().map(|HeldBytes(bytes)| *bytes)).unwrap_or_default();
-        if bytes < ANSWER_COUNTED_BYTES_MIN {
+        if bytes < ANSWER_COUNTED_BYTES_MIN || answer.extensions().get::<Reserved>().is_some() {
             return Ok(answer);
         }
         let full = || {
             Failure::QueryBusy("the memory for responses is full of results that clients have not read yet".to_owned())
         };
-        let bytes = usize::try_from(bytes).unwrap_or(usize::MAX).min(ANSWERS_UNREAD_BYTES_MAX);
+        let bytes = usize::try_from(bytes).unwrap_or(usize::MAX).min(self.answer_bytes_max);
         let room = self.answer_bytes.try_take(requester::current(), bytes).ok_or_else(full)?;
+        answer.extensions_mut().insert(Reserved);
         Ok(answer.map(|body| until_end(body, room)))
     }
 

@@ -14,6 +14,8 @@ pub const CONNECTIONS_USUAL: usize = 1_024;
 pub const CONNECTIONS_REFUSED_MAX: usize = 256;
 /// Bytes of buffered responses that clients have not read yet; beyond this, large responses are refused as busy.
 pub const ANSWERS_UNREAD_BYTES_MAX: usize = 512 * 1024 * 1024;
+/// On a small node, that limit is a quarter of `query.memory`, but no less than this.
+pub const ANSWERS_UNREAD_BYTES_MIN: usize = 128 * 1024 * 1024;
 /// Memory for the bodies and regular expressions of open requests, except for ingest; more are refused as busy.
 pub const REQUESTS_HELD_BYTES_MAX: usize = 192 * 1024 * 1024;
 /// Values in a JSON body that is parsed whole. Each takes many times its size in memory.

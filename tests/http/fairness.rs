@@ -75,3 +75,22 @@ fn a_tail_that_sends_one_batch_in_parts_has_every_event_once() {
     let numbers: Vec<u64> = tail.lines().map_while(Result::ok).filter_map(number).take(100).collect();
     assert_eq!(numbers, Vec::from_iter(0..100));
 }
+
+#[test]
+fn unread_responses_of_one_reader_take_only_a_part_of_a_small_nodes_memory() {
+    let node = Node::start("query: {memory: 512MiB}");
+    let admin = node.first_admin();
+    let [greedy, modest] = readers(&node, &admin);
+    let events = format!("{}\n", json!({"pad": "pad ".repeat(250)})).repeat(300);
+    assert_eq!(node.post(&admin, "/v1/ingest?format=ndjson", &events).status, 200);
+    let thirty_megabytes = format!("/v1/query?limit=300&q=*%7Cformat+'{}'+as+wide", "%3Cpad%3E".repeat(100));
+    let mut unread = Vec::new();
+    let statuses = [(); 5].map(|()| {
+        let mut response = open(&node, &greedy, &thirty_megabytes);
+        let status = status(&mut response);
+        unread.push(response);
+        status
+    });
+    assert_eq!(statuses, [200, 200, 200, 200, 429]);
+    assert_eq!(node.get(&modest, "/v1/query", &[("q", "*"), ("limit", "300")]).status, 200);
+}
