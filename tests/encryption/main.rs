@@ -1,6 +1,7 @@
 //! Tests that data at rest can only be read with the key, and that everything else works as without encryption.
 
 mod at_rest;
+mod cold_storage;
 mod keys;
 mod peers;
 

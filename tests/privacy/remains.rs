@@ -225,5 +225,7 @@ fn doctor_says_where_an_encrypted_node_leaves_events_readable() {
     site.set("VIGIL_ENCRYPTION_KEY", &"17".repeat(32));
     site.restart_with_settings(&settings);
     let finding = site.doctor("encryption").to_string();
-    assert!(finding.contains(&archive) && finding.contains(&lake), "{finding}");
+    assert!(finding.contains(&archive) && finding.contains("vigil archive encrypt"), "{finding}");
+    let all = vigil_tests::run(&["doctor", "--json", "--url", &site.node().url]);
+    assert!(String::from_utf8_lossy(&all.stdout).contains(&format!("the lake ({lake}) is not encrypted")), "{all:?}");
 }

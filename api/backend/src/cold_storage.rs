@@ -1,4 +1,4 @@
-//! Interface and types for listing and verifying the objects in cold storage.
+//! Interface and types for listing, verifying and encrypting the objects in cold storage.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -15,6 +15,9 @@ pub trait ColdStorage: Send + Sync {
 
     /// Fetches an object and verifies it completely.
     fn verify(&self, object: String) -> Boxed<'static, Result<ObjectStatus, ClusterFailure>>;
+
+    /// Makes all members encrypt their new objects.
+    fn encrypt(&self, order: EncryptArchive) -> Boxed<'static, Result<(), ClusterFailure>>;
 }
 
 /// The status of cold storage.
@@ -44,6 +47,33 @@ pub struct TierStatus {
     pub damaged: u64,
     /// Number of failed cold storage operations of this process.
     pub failures: u64,
+    /// Present if new objects are encrypted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub encryption: Option<ArchiveEncryption>,
+}
+
+/// The encryption of cold storage.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
+pub struct ArchiveEncryption {
+    /// The public half of the recovery key for new objects, in hexadecimal.
+    pub recovery_key: String,
+    /// The id of the archive key for new objects; absent if the next upload makes a new key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_id: Option<String>,
+    /// Number of listed objects that lie unencrypted in this node's store; absent until they are counted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub plain_objects: Option<u64>,
+}
+
+/// `POST /v1/archive/encrypt`
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct EncryptArchive {
+    /// The public half of the recovery key: an Ed25519 key in hexadecimal.
+    pub recovery_key: String,
+    /// Whether it may take the place of another recovery key. Existing objects still need that one.
+    #[serde(default)]
+    pub replace: bool,
 }
 
 /// One object: the bodies of one class from consecutive blocks.

@@ -1,13 +1,14 @@
-//! `/v1/archive`: lists and verifies the objects in cold storage.
+//! `/v1/archive`: lists, verifies and encrypts the objects in cold storage.
 
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::{ClusterFailure, ColdStorage, FailureKind, ObjectStatus, TierReport, VerifyObject};
+use vigil_backend::{ClusterFailure, ColdStorage, EncryptArchive, FailureKind, ObjectStatus, TierReport, VerifyObject};
 
 use crate::app::App;
+use crate::audit::AuditedAction;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
@@ -25,6 +26,13 @@ pub(super) fn routes(api: &mut Routes) {
         }));
         op.errors(&[404]);
     });
+    api.post("/v1/archive/encrypt", Need::Administer, encrypt, |op| {
+        op.id("encryptArchive").summary("Encrypt the new objects of all members in cold storage");
+        op.details("This cannot be undone. It is refused while a member may run an earlier release.");
+        op.body().json::<EncryptArchive>();
+        op.response(200).json::<TierReport>().about("The cold storage status");
+        op.errors(&[404, 409]);
+    });
     api.post("/v1/archive/verify", Need::Operate, verify, |op| {
         op.id("verifyArchived").summary("Fetch a cold storage object and verify its signatures, links and roots");
         op.body().json::<VerifyObject>();
@@ -40,6 +48,18 @@ async fn show(State(app): State<Arc<App>>, request: Request) -> Result<Response,
     let cold_storage = cold_storage_of(&app)?;
     let list = if wanted { cold_storage.objects() } else { Vec::new() };
     Ok(reply::json(StatusCode::OK, &TierReport { status: cold_storage.status(), list }))
+}
+
+async fn encrypt(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    let act = AuditedAction::of("archive.encrypt", &request);
+    let order: EncryptArchive = json_body::read(&app, request).await?;
+    let cold_storage = cold_storage_of(&app)?;
+    let public = order.recovery_key.clone();
+    let outcome = cold_storage.encrypt(order).await;
+    // A refused text may be the secret half, sent by mistake.
+    let act = if outcome.is_ok() { act.with("archive.recovery", public) } else { act };
+    act.end(&app, outcome.map_err(Failure::Cluster)).await?;
+    Ok(reply::json(StatusCode::OK, &TierReport { status: cold_storage.status(), list: Vec::new() }))
 }
 
 async fn verify(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {

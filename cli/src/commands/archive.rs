@@ -1,13 +1,16 @@
-//! `vigil archive`: shows and verifies the contents of cold storage.
+//! `vigil archive`: shows, verifies and encrypts the contents of cold storage.
 
 use std::io::Write;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use vigil_backend::{ObjectStatus, TierReport, VerifyObject};
+use vigil_backend::{EncryptArchive, ObjectStatus, TierReport, VerifyObject};
 use vigil_client::{Exit, Failure, read_json};
+use vigil_model::Hash;
 use vigil_model::units::{count_text, size_round};
 
+use super::recovery_key;
 use crate::args::template;
 use crate::output::bytes_bar::BytesBar;
 use crate::output::table::{Cell, Table};
@@ -24,6 +27,7 @@ const TIME_LIMIT: Duration = Duration::from_secs(600);
         vigil archive status\n  \
         vigil archive list\n  \
         vigil archive verify                      fetch every object and check all of it\n  \
+        vigil archive encrypt --recovery-key recovery.key\n  \
         vigil query 'level:error' --from 2025-01-01 --to 2025-02-01 --archive\n",
     help_template = template()
 )]
@@ -45,6 +49,15 @@ enum ArchiveCommand {
         #[arg(value_name = "OBJECT")]
         objects: Vec<String>,
     },
+    /// Encrypt the new objects of all members from now on; this cannot be undone
+    Encrypt {
+        /// The file with the key that reads the objects without a node; created if it does not exist
+        #[arg(long, value_name = "FILE")]
+        recovery_key: PathBuf,
+        /// Use this recovery key instead of the present one, which existing objects still need
+        #[arg(long)]
+        replace: bool,
+    },
 }
 
 /// Runs `vigil archive`.
@@ -53,7 +66,26 @@ pub(super) fn run(context: &Context, args: &ArchiveArgs) -> Result<Exit, Failure
         ArchiveCommand::Status => status(context),
         ArchiveCommand::List => list(context),
         ArchiveCommand::Verify { objects } => verify(context, objects),
+        ArchiveCommand::Encrypt { recovery_key, replace } => encrypt(context, recovery_key, *replace),
     }
+}
+
+fn encrypt(context: &Context, key_file: &Path, replace: bool) -> Result<Exit, Failure> {
+    let client = context.client()?;
+    // The file stays if the request fails, because the node may have acted on it.
+    if recovery_key::create_if_missing(key_file)? {
+        context.style.note(&format!("wrote a new recovery key to {}; keep it offline", key_file.display()));
+    }
+    let public = Hash(recovery_key::read(key_file)?.verifying_key().to_bytes()).to_hex();
+    let order = EncryptArchive { recovery_key: public, replace };
+    let bytes = client.post_json("/v1/archive/encrypt", &[], &order)?;
+    if context.style.json {
+        print_json(&bytes)?;
+        return Ok(Exit::Ok);
+    }
+    context.style.note(&format!("new objects are encrypted, with the recovery key {}", order.recovery_key));
+    context.style.note("existing objects stay as they are, and the lake is not encrypted");
+    Ok(Exit::Ok)
 }
 
 fn status(context: &Context) -> Result<Exit, Failure> {
@@ -71,6 +103,11 @@ fn status(context: &Context) -> Result<Exit, Failure> {
         let up = size_round(status.uploaded);
         let down = size_round(status.fetched);
         writeln!(out, "moved      {up} uploaded, {down} downloaded since this node started")?;
+        if let Some(encryption) = &status.encryption {
+            let plain = encryption.plain_objects.map_or("not counted".to_owned(), count_text);
+            writeln!(out, "encrypted  new objects; unencrypted ones in this store: {plain}")?;
+            writeln!(out, "recovery   {}", encryption.recovery_key)?;
+        }
         let problem = if status.problem.is_empty() { "ok" } else { &status.problem };
         writeln!(out, "state      {problem}")?;
         for note in &status.notes {

@@ -1,19 +1,23 @@
 //! `vigil import`: verifies an archive locally, then uploads it to the node, which verifies it again.
 
 use std::fs::File;
-use std::io::Read;
+use std::io::{Cursor, Read};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
+use ed25519_dalek::SigningKey;
 use serde_json::json;
 use vigil_backend::{ClusterStatus, Imported};
 use vigil_client::{Exit, Failure, read_json};
 use vigil_crdt::archive::{ArchiveError, Decoder, Item, Manifest, Totals, Verifier};
+use vigil_crdt::limits::COLD_OBJECT_BYTES_MAX;
 use vigil_crdt::transfer::BlockFrame;
 use vigil_crdt_rocksdb::ZstdCodec;
 use vigil_model::units::{count_text, events_text};
+use vigil_runtime::encryption::envelope::{self, EnvelopeError};
 
+use super::recovery_key;
 use crate::Context;
 use crate::args::template;
 use crate::output::bytes_bar::BytesBar;
@@ -43,6 +47,9 @@ pub(crate) struct ImportArgs {
     /// Only verify every signature, link and root in the file
     #[arg(long)]
     check: bool,
+    /// For an encrypted object of cold storage: the file that vigil archive encrypt wrote; repeatable
+    #[arg(long, value_name = "FILE")]
+    recovery_key: Vec<PathBuf>,
 }
 
 /// Manifest and totals of a verified archive.
@@ -53,7 +60,8 @@ pub(super) struct VerifiedArchive {
 
 /// Verifies the archive, then uploads it.
 pub(crate) fn run(context: &Context, args: &ImportArgs) -> Result<Exit, Failure> {
-    let seen = verify(context, &args.file)?;
+    let recovery_keys = recovery_key::read_all(&args.recovery_key)?;
+    let seen = verify(context, &args.file, &recovery_keys)?;
     if args.check {
         print_check_result(context, &args.file, &seen)?;
         return Ok(Exit::Ok);
@@ -67,7 +75,7 @@ pub(crate) fn run(context: &Context, args: &ImportArgs) -> Result<Exit, Failure>
             Failure::new(Exit::No, message).hint(format!("signed blocks cannot change their cluster; {AS_NEW}"))
         );
     }
-    let file = ProgressReader::open(context, &args.file)?;
+    let file = ProgressReader::open(context, &args.file, &recovery_keys)?;
     let reply =
         client.with_timeout(TIME_LIMIT).upload("/v1/import", file).map_err(|failure| match failure.code.as_str() {
             // The blocks in the gap may be lost for good.
@@ -98,8 +106,8 @@ pub(crate) fn run(context: &Context, args: &ImportArgs) -> Result<Exit, Failure>
 }
 
 /// Verifies the whole file: structure, hash, signatures, chain links and Merkle roots.
-pub(super) fn verify(context: &Context, path: &Path) -> Result<VerifiedArchive, Failure> {
-    read(context, path, &mut |_| Ok(()))
+pub(super) fn verify(context: &Context, path: &Path, recovery_keys: &[SigningKey]) -> Result<VerifiedArchive, Failure> {
+    read(context, path, recovery_keys, &mut |_| Ok(()))
 }
 
 /// Like [`verify`], but also passes each block that is consistent with the earlier ones to `take`. The file as a whole
@@ -107,9 +115,10 @@ pub(super) fn verify(context: &Context, path: &Path) -> Result<VerifiedArchive, 
 pub(super) fn read(
     context: &Context,
     path: &Path,
+    recovery_keys: &[SigningKey],
     take: &mut dyn FnMut(&BlockFrame) -> Result<(), Failure>,
 ) -> Result<VerifiedArchive, Failure> {
-    let mut file = ProgressReader::open(context, path)?;
+    let mut file = ProgressReader::open(context, path, recovery_keys)?;
     let mut decoder = Decoder::default();
     let mut piece = vec![0; PIECE_BYTES];
     let mut following: Option<(Manifest, Verifier)> = None;
@@ -156,18 +165,25 @@ fn print_check_result(context: &Context, path: &Path, seen: &VerifiedArchive) ->
     Ok(())
 }
 
-/// A file reader that shows a progress bar.
+/// Reads an archive, which it decrypts if needed, and shows a progress bar.
 struct ProgressReader {
-    file: File,
+    file: Box<dyn Read>,
     bar: BytesBar,
     read: u64,
     total: u64,
 }
 
 impl ProgressReader {
-    fn open(context: &Context, path: &Path) -> Result<ProgressReader, Failure> {
+    fn open(context: &Context, path: &Path, recovery_keys: &[SigningKey]) -> Result<ProgressReader, Failure> {
         let file = File::open(path).map_err(|error| cannot(path, &error))?;
         let total = file.metadata().map_err(|error| cannot(path, &error))?.len();
+        let mut start = Vec::new();
+        (&file).take(envelope::MAGIC.len() as u64).read_to_end(&mut start).map_err(|error| cannot(path, &error))?;
+        let is_encrypted = start == envelope::MAGIC;
+        let mut file: Box<dyn Read> = Box::new(Cursor::new(start).chain(file));
+        if is_encrypted {
+            file = Box::new(Cursor::new(decrypt(file, path, recovery_keys)?));
+        }
         Ok(ProgressReader { file, bar: BytesBar::new(&context.style), read: 0, total })
     }
 }
@@ -182,6 +198,18 @@ impl Read for ProgressReader {
         }
         Ok(read)
     }
+}
+
+fn decrypt(file: impl Read, path: &Path, recovery_keys: &[SigningKey]) -> Result<Vec<u8>, Failure> {
+    let mut stored = Vec::new();
+    let most = envelope::stored_bytes(COLD_OBJECT_BYTES_MAX);
+    file.take(most).read_to_end(&mut stored).map_err(|error| cannot(path, &error))?;
+    envelope::recover(&stored, recovery_keys).map_err(|error| match error {
+        EnvelopeError::Damaged => Failure::new(Exit::Integrity, format!("{}: {error}", path.display())),
+        EnvelopeError::NeedsRecoveryKey(_) => {
+            Failure::new(Exit::Usage, format!("{}: {error} (--recovery-key FILE)", path.display()))
+        }
+    })
 }
 
 fn cannot(path: &Path, error: &std::io::Error) -> Failure {

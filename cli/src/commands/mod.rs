@@ -47,6 +47,7 @@ mod privacy;
 mod promql;
 mod query;
 mod rebuild;
+mod recovery_key;
 mod report;
 mod restore;
 mod rules;

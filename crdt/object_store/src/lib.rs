@@ -204,6 +204,11 @@ impl Objects {
 
     /// Lists the names of all objects below the prefix `under`.
     pub async fn list(&self, under: &str) -> Result<Vec<String>, ObjectsError> {
+        Ok(self.list_with_sizes(under).await?.into_iter().map(|(name, _)| name).collect())
+    }
+
+    /// Like [`Objects::list`], with the size of each object in bytes.
+    pub async fn list_with_sizes(&self, under: &str) -> Result<Vec<(String, u64)>, ObjectsError> {
         let under = self.at(under);
         let mut listing = self.store.list(Some(&under));
         let mut all = Vec::new();
@@ -214,7 +219,7 @@ impl Objects {
         let strip = |meta: &object_store::ObjectMeta| {
             let parts: Vec<String> =
                 meta.location.prefix_match(&self.prefix)?.map(|part| part.as_ref().to_owned()).collect();
-            Some(parts.join("/"))
+            Some((parts.join("/"), meta.size))
         };
         Ok(all.iter().filter_map(strip).collect())
     }

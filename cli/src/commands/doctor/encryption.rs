@@ -1,4 +1,4 @@
-//! Names the places in which an encrypted node leaves events readable.
+//! Names the places in which events are readable although the node or its cold storage is encrypted.
 
 use std::path::Path;
 
@@ -8,29 +8,27 @@ use vigil_client::Client;
 use super::Finding;
 
 const CHECK: &str = "encryption";
+const PROTECT_STORE: &str = "encrypt the bucket or file system, and limit who may read it";
 
-/// Returns nothing for a node without encryption.
+/// Returns nothing if neither is encrypted.
 pub(super) fn check(client: &Client, status: &Status) -> Vec<Finding> {
-    if matches!(status.storage.encryption.as_str(), "" | "off") {
+    let is_node_encrypted = !matches!(status.storage.encryption.as_str(), "" | "off");
+    let archive = client.fetch_json::<TierStatus>("/v1/archive", &[]).unwrap_or_default();
+    if !is_node_encrypted && archive.encryption.is_none() {
         return Vec::new();
     }
-    let mut readable = Vec::new();
-    if let Ok(archive) = client.fetch_json::<TierStatus>("/v1/archive", &[])
-        && !archive.to.is_empty()
-    {
-        readable.push(format!("cold storage ({})", archive.to));
+    let mut findings = Vec::new();
+    if !archive.to.is_empty() {
+        findings.push(cold_storage(&archive));
     }
     if let Ok(lake) = client.fetch_json::<LakeStatus>("/v1/lake", &[])
         && !lake.to.is_empty()
     {
-        readable.push(format!("the lake ({})", lake.to));
+        let detail = format!("the lake ({}) is not encrypted, so that other engines can read it", lake.to);
+        findings.push(Finding::warning(CHECK, detail, PROTECT_STORE));
     }
-    let mut findings = Vec::new();
-    if !readable.is_empty() {
-        let detail = format!("events are readable without this node's key in {}", readable.join(" and "));
-        findings.push(Finding::warning(CHECK, detail, "encrypt the bucket or file system, and limit who may read it"));
-    }
-    if client.is_local()
+    if is_node_encrypted
+        && client.is_local()
         && let Ok(rebuild) = client.fetch_json::<RebuildStatus>("/v1/rebuild", &[])
         && Path::new(&rebuild.saved_to).is_dir()
     {
@@ -38,4 +36,23 @@ pub(super) fn check(client: &Client, status: &Status) -> Vec<Finding> {
         findings.push(Finding::warning(CHECK, detail, "load them with `vigil ingest`, and delete the directory"));
     }
     findings
+}
+
+fn cold_storage(archive: &TierStatus) -> Finding {
+    let place = format!("cold storage ({})", archive.to);
+    let Some(encryption) = &archive.encryption else {
+        let detail = format!("events are readable without this node's key in {place}");
+        return Finding::warning(CHECK, detail, "run `vigil archive encrypt --recovery-key FILE`");
+    };
+    match encryption.plain_objects {
+        Some(0) => Finding::ok(CHECK, format!("all listed objects in {place} are encrypted")),
+        Some(plain) => {
+            let detail = format!("new objects in {place} are encrypted; still unencrypted: {plain}");
+            Finding::warning(CHECK, detail, format!("until they expire, {PROTECT_STORE}"))
+        }
+        None => {
+            let detail = format!("new objects in {place} are encrypted; the unencrypted ones are not counted yet");
+            Finding::unchecked(CHECK, detail, "see `vigil archive status`")
+        }
+    }
 }

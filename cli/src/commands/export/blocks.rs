@@ -14,12 +14,13 @@ use vigil_crdt_rocksdb::ZstdCodec;
 use vigil_index::Lens;
 use vigil_model::{Class, EventId, LogId, Record, Records, Timestamp};
 use vigil_query::{Permission, parse};
+use vigil_runtime::encryption::envelope;
 
 use super::samples::ArchivedSeries;
 use super::spool::Spool;
 use crate::Context;
 use crate::args::query::QuerySelection;
-use crate::commands::import;
+use crate::commands::{import, recovery_key};
 use crate::output::relative_time;
 
 /// Extension of the files that are read from a directory.
@@ -36,21 +37,23 @@ struct EventSelection {
 pub(super) fn read(
     context: &Context,
     paths: &[PathBuf],
+    key_files: &[PathBuf],
     question: &QuerySelection,
     spool: &mut Spool,
 ) -> Result<Vec<String>, Failure> {
     let choice = EventSelection::of(question)?;
+    let recovery_keys = recovery_key::read_all(key_files)?;
     // The same block may occur in several files.
     let mut seen = BTreeSet::new();
     let mut refused = Vec::new();
     let mut series = ArchivedSeries::default();
     for path in files(paths)? {
         // A file is accepted or rejected as a whole.
-        if let Err(failure) = import::verify(context, &path) {
+        if let Err(failure) = import::verify(context, &path, &recovery_keys) {
             refused.push(format!("{}: nothing was imported from it", failure.message));
             continue;
         }
-        import::read(context, &path, &mut |frame| choice.take(frame, &mut seen, &mut series, spool))?;
+        import::read(context, &path, &recovery_keys, &mut |frame| choice.take(frame, &mut seen, &mut series, spool))?;
     }
     series.note().iter().for_each(|note| context.style.note(note));
     Ok(refused)
@@ -149,12 +152,13 @@ fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
     Ok(found)
 }
 
-/// The index of an object in cold storage has the same extension.
+/// The index of an object in cold storage has the same extension. Only its name tells an encrypted one.
 fn is_archive(path: &Path) -> bool {
     let is_index = || {
         let mut magic = [0; 8];
         let read = File::open(path).and_then(|mut file| file.read_exact(&mut magic));
-        read.is_ok() && magic == *INDEX_MAGIC
+        let is_encrypted_index = magic == *envelope::MAGIC && path.to_string_lossy().ends_with("-index.vigil");
+        read.is_ok() && (magic == *INDEX_MAGIC || is_encrypted_index)
     };
     path.extension().is_some_and(|extension| extension == ENDING) && !is_index()
 }

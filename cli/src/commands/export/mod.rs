@@ -62,6 +62,9 @@ pub(crate) struct ExportArgs {
     /// archive.to; verified locally, without a node; repeatable
     #[arg(long, value_name = "PATH")]
     blocks: Vec<PathBuf>,
+    /// For --blocks of encrypted cold storage: the file that vigil archive encrypt wrote; repeatable
+    #[arg(long, value_name = "FILE", requires = "blocks")]
+    recovery_key: Vec<PathBuf>,
     /// Overwrite an existing file
     #[arg(long)]
     force: bool,
@@ -120,7 +123,7 @@ fn write(context: &Context, args: &ExportArgs, format: Format, part: &Path, rows
     let mut spool = Spool::create(rows)?;
     let (doubts, lacking) = match args.blocks.as_slice() {
         [] => (fetch(context, args, &mut spool)?, Exit::Partial),
-        paths => (blocks::read(context, paths, &args.question, &mut spool)?, Exit::Integrity),
+        paths => (blocks::read(context, paths, &args.recovery_key, &args.question, &mut spool)?, Exit::Integrity),
     };
     let (columns, count) = spool.finish()?;
     let rows = Spool::read(rows)?;

@@ -32,7 +32,7 @@ impl ErasureSource {
                 .ok_or_else(|| Failure::new(Exit::Integrity, "the backup does not identify its cluster and node"))?;
             return Ok(ErasureSource::Log(Arc::new(offline::open(path)?), names));
         }
-        let manifest = import::verify(context, path)?.manifest;
+        let manifest = import::verify(context, path, &[])?.manifest;
         let theirs = manifest.cluster.to_string();
         if theirs != backup.cluster {
             let message = format!("{} is of cluster {theirs}, the backup of {}", path.display(), backup.cluster);

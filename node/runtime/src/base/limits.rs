@@ -17,6 +17,10 @@ pub(crate) const COLD_OBJECTS_OPEN_MAX: usize = 2_048;
 pub(crate) const COLD_TRANSFER_PERMITS: u32 = 32;
 /// Memory for cached parts of the indexes in cold storage.
 pub(crate) const COLD_INDEX_CACHE_BYTES: usize = 64 * 1024 * 1024;
+/// Indexes in cold storage of which a node remembers whether and how they are encrypted.
+pub(crate) const COLD_INDEX_FORMS_MAX: usize = 16_384;
+/// Archive keys that a node takes from its own objects and passes on. Whoever can write to the store can add some.
+pub(crate) const COLD_KEYS_MAX: usize = 1_024;
 /// Bytes of listed terms in the index of an object; with more, it lists none.
 pub(crate) const COLD_DICTIONARY_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Size of the filter in the index of an object; a power of two.
@@ -25,6 +29,9 @@ pub(crate) const COLD_FILTER_BYTES_MAX: usize = 32 * 1024 * 1024;
 pub(crate) const COLD_TIME_SPANS_MAX: usize = 64;
 /// Queued queries of one client; further ones are refused immediately.
 pub const QUERIES_WAITING_MAX: usize = 64;
+/// Requests to holders that one client has under way. All clients have at most twice as many, which leaves a quarter of
+/// the calls on a link to the node's own work.
+pub(crate) const CLIENT_CALLS_MAX: usize = vigil_gossip_libp2p::limits::CALLS_PER_LINK_MAX * 3 / 8;
 /// Members that are asked for one block, one after the other, before it counts as missing.
 pub(crate) const HOLDERS_TRIED_MAX: usize = 6;
 /// Bytes of one holder's partial result. They also count against `query.memory` on both sides.

@@ -2,13 +2,15 @@
 
 use vigil_crdt::control::Control;
 
+use crate::base::encryption::shared_keys::SharedKeys;
+
 /// The field of the audit event that holds the encrypted value, in Base64.
 pub(crate) const CIPHERTEXT: &str = "personal.ciphertext";
 
-/// The kind of the documents that hold keys. Each is named `KEY-ID.NODE`.
-pub(crate) const KEY_KIND: &str = "personal-key";
+/// The keys with which that data is encrypted.
+pub(crate) const KEYS: SharedKeys = SharedKeys { kind: "personal-key" };
 
 /// Returns whether audit events may hold user data: the key is written before the first such event.
 pub(crate) fn is_in_use(control: &Control) -> bool {
-    !control.documents().of_kind(KEY_KIND).is_empty()
+    !control.documents().of_kind(KEYS.kind).is_empty()
 }

@@ -35,6 +35,8 @@ pub(super) fn copies(api: &mut Checker, site: &Site, backups: &Path) {
     });
     let listed = api.get("/v1/archive?objects=true");
     api.call("POST /v1/archive/verify", json!({"object": listed["list"][0]["name"]}));
+    // The base point of Ed25519 is a valid public key.
+    api.call("POST /v1/archive/encrypt", json!({"recovery_key": format!("58{}", "66".repeat(31))}));
 }
 
 /// Calls the routes of the lake.

@@ -43,6 +43,28 @@ impl PeerRows {
         Err(fail(FailureKind::Conflict, "outdated_members", &message, "upgrade and connect them, or remove them"))
     }
 
+    /// Checks that no member would go on writing unencrypted objects to cold storage, or fail to read the others.
+    pub(crate) fn check_all_read_encrypted_objects(&self) -> Result<(), ClusterFailure> {
+        let mut doubts = Vec::new();
+        for node in self.members_without_encrypted_objects() {
+            doubts.push(format!("{} runs an earlier release", self.members.name(&node)));
+        }
+        for node in self.members_of_unknown_release() {
+            doubts.push(format!("{} has not connected since this node started", self.members.name(&node)));
+        }
+        if doubts.is_empty() {
+            return Ok(());
+        }
+        let message =
+            format!("encrypted cold storage needs every member to be upgraded, but {}", doubts.join(", and "));
+        Err(fail(FailureKind::Conflict, "outdated_members", &message, "upgrade and connect them, or remove them"))
+    }
+
+    /// Returns the members whose release neither reads nor writes encrypted objects in cold storage.
+    pub(crate) fn members_without_encrypted_objects(&self) -> Vec<NodeId> {
+        self.members_by_version(|version| is_outdated(version) || version == THIRD_RELEASE)
+    }
+
     /// Returns the members that ran `d8d5714` or an earlier release when they last greeted this process.
     pub(crate) fn outdated_members(&self) -> Vec<NodeId> {
         self.members_by_version(is_outdated)

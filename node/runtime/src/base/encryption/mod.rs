@@ -8,11 +8,13 @@
 //! detect that, as they do without encryption.
 
 mod cipher;
+pub mod envelope;
 mod error;
 mod master;
 mod migration;
 mod notes;
 mod ring;
+pub(crate) mod shared_keys;
 mod subsystem;
 
 use std::path::Path;

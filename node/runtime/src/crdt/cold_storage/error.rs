@@ -5,6 +5,7 @@ use vigil_crdt::archive::ArchiveError;
 use vigil_crdt::{BlockError, StoreError};
 use vigil_crdt_object_store::{MARK, ObjectsError};
 
+use crate::base::error::RunError;
 use crate::crdt::retention::ClockJump;
 
 /// A failed operation on cold storage.
@@ -53,6 +54,22 @@ pub(crate) enum ColdStorageError {
     #[error("cannot update the list of objects in cold storage: {0}")]
     NotListed(#[source] ClusterFailure),
 
+    // Encryption.
+    #[error(
+        "object {name} is encrypted with an archive key that this node lacks, or is damaged; if this is a full member \
+         and in sync, run `vigil archive verify` on the node that wrote it"
+    )]
+    NoArchiveKey { name: String },
+    #[error(
+        "cold storage is encrypted for a recovery key that this node does not know ({mark}), so it uploads nothing; let \
+         it sync with a member that does, or run: vigil archive encrypt --recovery-key FILE"
+    )]
+    UnknownRecoveryKey { mark: String },
+    #[error("nothing is uploaded until the recovery key is confirmed with: vigil archive encrypt --recovery-key FILE")]
+    UnconfirmedRecoveryKey,
+    #[error("cannot encrypt: {0}")]
+    Random(#[source] Box<RunError>),
+
     // Repairing an object.
     #[error(
         "object {name} is damaged or gone and cannot be written again ({source}); put a sound copy there, or import \
@@ -87,6 +104,10 @@ pub(crate) enum ColdStorageError {
 }
 
 impl ColdStorageError {
+    pub(super) fn random(error: RunError) -> ColdStorageError {
+        ColdStorageError::Random(Box::new(error))
+    }
+
     /// Whether an object must be restored before it can be read.
     pub(super) fn is_frozen(&self) -> bool {
         matches!(self, ColdStorageError::Frozen { .. } | ColdStorageError::Objects(ObjectsError::Frozen))

@@ -7,6 +7,7 @@
 
 mod cache;
 mod damaged_objects;
+mod encryption;
 mod erase;
 mod erased_series;
 mod error;
@@ -40,12 +41,13 @@ use vigil_client::ColdStorageTransport;
 use vigil_crdt::control::{ColdObject, Op};
 use vigil_crdt::{Layout, LogStore};
 use vigil_crdt_object_store::{Objects, ObjectsError};
-use vigil_model::{Class, LogId};
+use vigil_model::{Class, Hash, LogId};
 use vigil_settings::ColdStorageSettings;
 
 use self::cache::Cache;
+use self::encryption::Encryption;
 pub(crate) use self::error::ColdStorageError;
-use self::index::IndexCache;
+use self::index::{IndexCache, IndexForm};
 use self::layout::ColumnReaders;
 use self::object::Opened;
 pub(crate) use self::object::name;
@@ -59,7 +61,8 @@ pub(crate) use self::worker::ColdStorageWorker;
 use crate::base::cluster::identity::Identity;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
-use crate::base::limits::COLD_TRANSFER_PERMITS;
+use crate::base::encryption::envelope::stored_bytes;
+use crate::base::limits::{COLD_INDEX_FORMS_MAX, COLD_TRANSFER_PERMITS};
 use crate::base::shared::Shared;
 use crate::base::subsystem::Foundation;
 use crate::base::writing::admin::Admin;
@@ -99,6 +102,9 @@ pub(crate) struct ColdStorage {
     column_readers: Mutex<ColumnReaders>,
     cache: Mutex<Cache>,
     indexes: IndexCache,
+    /// By the hash of the object.
+    index_forms: quick_cache::sync::Cache<Hash, IndexForm>,
+    encryption: Encryption,
     /// Limits the transfers of all queries together.
     transfers: Arc<Semaphore>,
     tracker: ColdStorageTracker,
@@ -134,6 +140,8 @@ impl ColdStorage {
             knows_list: AtomicBool::new(false),
             cache: Mutex::default(),
             indexes: IndexCache::default(),
+            index_forms: quick_cache::sync::Cache::new(COLD_INDEX_FORMS_MAX),
+            encryption: Encryption::default(),
             transfers: Arc::new(Semaphore::new(COLD_TRANSFER_PERMITS as usize)),
             tracker: ColdStorageTracker { broken, ..ColdStorageTracker::default() },
         })
@@ -204,7 +212,7 @@ impl ColdStorage {
         let opened = match self.wait(objects.size(&name))? {
             None => Err(self.objects().err().unwrap_or_else(|| ColdStorageError::Gone { name: name.clone() })),
             Some(size) => {
-                let bytes = if size <= listed.bytes { self.download(&name, size)? } else { None };
+                let bytes = if has_size(listed, size) { self.download(&name, listed.bytes)? } else { None };
                 let bytes = bytes.unwrap_or_default();
                 object::open(&*self.store, listed, &bytes).map_err(|source| {
                     self.tracker.damaged.fetch_add(1, Ordering::Relaxed);
@@ -223,9 +231,9 @@ impl ColdStorage {
         opened
     }
 
-    /// Reads an object of at most `most` bytes; `None` if it does not exist.
+    /// Reads and decrypts an object with at most `most` bytes of content; `None` if it does not exist.
     fn download(&self, name: &str, most: u64) -> Result<Option<Vec<u8>>, ColdStorageError> {
-        let bytes = match self.wait(self.opened()?.get(name, most)) {
+        let bytes = match self.wait(self.opened()?.get(name, stored_bytes(most))) {
             Err(error) if error.is_frozen() => return Err(ColdStorageError::Frozen { name: name.to_owned() }),
             bytes => bytes?,
         };
@@ -233,13 +241,13 @@ impl ColdStorage {
             self.tracker.fetched.fetch_add(bytes.len() as u64, Ordering::Relaxed);
             self.tracker.objects_fetched.fetch_add(1, Ordering::Relaxed);
         }
-        Ok(bytes)
+        bytes.map(|stored| self.decode(name, stored)).transpose()
     }
 
     /// Compares an object in this node's store with its listing.
     fn condition(&self, listed: &ColdObject) -> Result<Condition, ColdStorageError> {
         let name = name(listed);
-        if self.wait(self.opened()?.size(&name))? != Some(listed.bytes) {
+        if !self.wait(self.opened()?.size(&name))?.is_some_and(|size| has_size(listed, size)) {
             return Ok(Condition::DamagedOrGone);
         }
         match self.download(&name, listed.bytes) {
@@ -285,12 +293,13 @@ impl ColdStorage {
         // Later checks compare hashes only, so nothing may be listed that a query would refuse.
         let opened = object::open(&*self.store, &listed, &bytes)
             .map_err(|source| ColdStorageError::NotWritten { name: name.clone(), source })?;
-        self.wait(objects.put(&name, bytes))?;
-        let back = self.wait(objects.get(&name, listed.bytes))?.unwrap_or_default();
-        if object::hash(&back) != listed.hash {
+        let writing = self.writing()?;
+        self.wait(objects.put(&name, writing.encode(bytes)?))?;
+        let back = self.wait(objects.get(&name, stored_bytes(listed.bytes)))?.unwrap_or_default();
+        if object::hash(&self.decode(&name, back)?) != listed.hash {
             return Err(ColdStorageError::ReadsBackDifferently { name });
         }
-        self.write_index(&listed, &opened)?;
+        self.write_index(&listed, &opened, &writing)?;
         let objects = vec![listed];
         let is_own = listed.log.node == self.members.me();
         self.change(if is_own { Op::ColdObjects { objects } } else { Op::ReplaceObjects { objects } })?;
@@ -320,4 +329,9 @@ impl ColdStorage {
             }
         })
     }
+}
+
+/// Whether a file of this size can be a listed object, encrypted or not.
+fn has_size(listed: &ColdObject, size: u64) -> bool {
+    size == listed.bytes || size == stored_bytes(listed.bytes)
 }

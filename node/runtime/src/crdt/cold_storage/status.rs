@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
-use vigil_backend::{Boxed, ClusterFailure, FailureKind, Metrics, ObjectStatus, TierStatus, fail};
+use vigil_backend::{Boxed, ClusterFailure, EncryptArchive, FailureKind, Metrics, ObjectStatus, TierStatus, fail};
 use vigil_crdt::control::ColdObject;
 
 use super::ColdStorage;
@@ -69,7 +69,8 @@ impl ColdStorage {
     pub(crate) fn warnings(&self) -> Vec<String> {
         let problem = Some(self.tracker.describe()).filter(|problem| !problem.is_empty());
         let versions = self.keeps_erased_events().then(|| KEEPS_VERSIONS.to_owned());
-        problem.into_iter().chain(versions).map(|warning| format!("archive: {warning}")).collect()
+        let warnings = problem.into_iter().chain(versions).chain(self.encryption_warnings());
+        warnings.map(|warning| format!("archive: {warning}")).collect()
     }
 
     fn keeps_erased_events(&self) -> bool {
@@ -85,6 +86,8 @@ impl ColdStorage {
             let member = self.members.name(member);
             notes.push(format!("new objects hold rows, which take more space, until {member} is upgraded or connects"));
         }
+        notes.extend(self.encryption_warnings());
+        notes.extend(self.other_recovery_keys());
         notes
     }
 
@@ -155,6 +158,7 @@ impl ColdStorage {
         let to_restore = self.tracker.awaited.lock().names().take(TO_RESTORE_MAX).cloned().collect();
         let mut status = TierStatus {
             notes: self.notes(),
+            encryption: self.encryption_status(&control),
             to_restore,
             to: self.settings.location.to.clone(),
             problem: self.tracker.describe(),
@@ -208,6 +212,11 @@ impl vigil_backend::ColdStorage for ColdStorageService {
         let cold_storage = self.0.clone();
         Box::pin(async move { flat(blocking(move || verify(&cold_storage, &object)).await) })
     }
+
+    fn encrypt(&self, order: EncryptArchive) -> Boxed<'static, Result<(), ClusterFailure>> {
+        let cold_storage = self.0.clone();
+        Box::pin(async move { cold_storage.switch_encryption_on(&order).await })
+    }
 }
 
 fn verify(cold_storage: &ColdStorage, wanted: &str) -> Result<ObjectStatus, ClusterFailure> {
@@ -227,6 +236,12 @@ fn verify(cold_storage: &ColdStorage, wanted: &str) -> Result<ObjectStatus, Clus
         }
         false => fail(FailureKind::Upstream, "not_verified", &error.to_string(), hint),
     })?;
+    // Its header may have held the last copy of its key.
+    if object.log.node == cold_storage.members.me()
+        && let Err(error) = cold_storage.share_keys()
+    {
+        tracing::warn!(%error, "cannot give the archive keys to the other members");
+    }
     // The object is sound, and queries find its events without an index too.
     if let Err(error) = cold_storage.mend_index(&object, &opened) {
         tracing::warn!(name = wanted, %error, "cannot write the index of an object in cold storage");

@@ -1,4 +1,4 @@
-//! The cold storage subsystem: starts the worker that uploads and removes objects.
+//! The cold storage subsystem: starts the workers that upload and remove objects, and share their keys.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,6 +6,7 @@ use std::time::Duration;
 use vigil_backend::{Metrics, Status};
 use vigil_model::Timestamp;
 
+use super::encryption::KeySharing;
 use super::{ColdStorage, ColdStorageWorker};
 use crate::base::error::RunError;
 use crate::base::subsystem::{Subsystem, Tasks};
@@ -25,6 +26,8 @@ impl Subsystem for ColdStorageSubsystem {
         let worker = ColdStorageWorker::new(self.cold_storage.clone(), self.last_sealed);
         let plan = Plan::new("cold-storage").start_after(START_DELAY).wake_on(tasks.control_changes()).long_rounds();
         tasks.blocking_worker(plan, worker);
+        let plan = Plan::new("archive-keys").wake_on(tasks.control_changes());
+        tasks.blocking_worker(plan, KeySharing::new(self.cold_storage.clone()));
         Ok(())
     }
 

@@ -58,6 +58,8 @@ impl ColdStorage {
         sound.sort_by_key(|object| (blocks(object), Reverse(rank(object))));
         sound.dedup_by_key(|object| blocks(object));
         for objects in sound.chunks(COLD_OBJECTS_PER_RECORD_MAX) {
+            // Other members need the keys that were found in these objects.
+            self.share_keys()?;
             self.change(Op::ColdObjects { objects: objects.to_vec() })?;
             let events: u64 = objects.iter().map(|object| object.records).sum();
             tracing::info!(objects = objects.len(), events, "listed objects found unlisted in cold storage");

@@ -11,6 +11,7 @@ use vigil_model::{Backoff, BlockRef, Class, LogId, NodeId, Timestamp, ranges};
 use vigil_node::RetireWhy;
 
 use super::ColdStorage;
+use super::encryption::RecoveryKey;
 use super::error::ColdStorageError;
 use super::lost::only_in_cold_storage;
 use super::orphans::Orphans;
@@ -65,6 +66,8 @@ pub(crate) struct ColdStorageWorker {
     orphans: Orphans,
     orphan_check_due: Instant,
     pass_due: Instant,
+    /// The recovery key at the last pass. A new one ends the wait for it, and has the store marked at once.
+    recovery_key: Option<RecoveryKey>,
     backoff: Backoff,
 }
 
@@ -82,7 +85,9 @@ impl BlockingWorker for ColdStorageWorker {
             self.orphans.work(&self.cold_storage);
             self.orphan_check_due = Instant::now() + ORPHAN_CHECK_INTERVAL;
         }
-        if Instant::now() >= self.pass_due {
+        let recovery_key = RecoveryKey::of(&self.cold_storage.members.snapshot());
+        if Instant::now() >= self.pass_due || recovery_key != self.recovery_key {
+            self.recovery_key = recovery_key;
             let pause = self.run_and_report();
             self.pass_due = Instant::now() + pause;
         }
@@ -116,6 +121,7 @@ impl ColdStorageWorker {
             orphans: Orphans::default(),
             orphan_check_due: Instant::now() + ORPHAN_CHECK_INTERVAL,
             pass_due: Instant::now(),
+            recovery_key: None,
             backoff: Backoff::doubling(RETRY, PAUSE.1 / 2),
         }
     }
@@ -167,6 +173,7 @@ impl ColdStorageWorker {
             return Ok(());
         }
         let mut problems = Vec::new();
+        problems.extend(self.cold_storage.check_encryption_mark().err());
         problems.extend(self.cold_storage.list_restored(&mut self.adopted).err());
         problems.extend(self.cold_storage.repair_from_disk().err());
         problems.extend(self.erase_adopted().err());
@@ -185,6 +192,7 @@ impl ColdStorageWorker {
             }
         }
         problems.extend(self.sweep_if_due().err());
+        problems.extend(self.cold_storage.count_plain_objects().err());
         for head in &heads {
             for class in &classes {
                 if let Err(why) = self.drop_local(head, *class, now.minus(self.cold_storage.settings.keep_local)) {

@@ -4,7 +4,6 @@ use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use quick_cache::sync::{Cache, DefaultLifecycle};
 use quick_cache::{DefaultHashBuilder, OptionsBuilder, Weighter};
@@ -13,6 +12,7 @@ use vigil_index::{Prune, Terms};
 use vigil_model::{Hash, NodeId};
 use vigil_query::TimeRange;
 
+use super::file::IndexFile;
 use super::filter::{BLOCK_BYTES, block_may_hold, block_start};
 use super::format::{Dictionary, Head, PAGE_BYTES, Part, UnusableIndex};
 use super::{is_indexed, name_for};
@@ -218,22 +218,9 @@ impl ColdStorage {
         prune: &Prune,
         time: &TimeRange,
     ) -> Result<(Verdict, u64), ColdStorageError> {
-        let objects = self.opened()?;
         let name = name_for(&name(object));
-        let read = |range: Range<usize>| {
-            let bytes = match self.wait(objects.get_range(&name, range.start as u64..range.end as u64)) {
-                Ok(bytes) => bytes.ok_or(UnusableIndex::Absent)?,
-                Err(error) if error.is_frozen() => return Err(UnusableIndex::Absent.into()),
-                // A store refuses a range that begins after the end.
-                Err(_) if self.wait(objects.size(&name))?.is_some_and(|size| size <= range.start as u64) => {
-                    return Err(UnusableIndex::Damaged.into());
-                }
-                Err(error) => return Err(LookupError::Store(error)),
-            };
-            self.tracker.fetched.fetch_add(bytes.len() as u64, Ordering::Relaxed);
-            self.tracker.index_reads.fetch_add(1, Ordering::Relaxed);
-            Ok(bytes)
-        };
+        let file = IndexFile { cold_storage: self, name: &name, object: object.hash };
+        let read = |range: Range<usize>| file.read(range);
         // Members rewrite the objects of a removed one.
         let may_sign = |signer: &NodeId| *signer == object.log.node || self.members.snapshot().is_full(signer);
         let index = StoredIndex { object: object.hash, read: &read, may_sign: &may_sign, cache: &self.indexes };
@@ -243,6 +230,8 @@ impl ColdStorage {
             Err(LookupError::Store(error)) => Err(error),
             Err(LookupError::Unusable(why)) => {
                 tracing::debug!(name, %why, "an index in cold storage is not used");
+                // Its author may have written it again, with another salt.
+                self.index_forms.remove(&object.hash);
                 Ok((Verdict::Unindexed, 0))
             }
         }

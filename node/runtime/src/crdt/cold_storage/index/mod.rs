@@ -6,6 +6,7 @@
 //! so the releases that do not know indexes delete it too, before they report an erasure.
 
 mod build;
+mod file;
 mod filter;
 mod format;
 mod lookup;
@@ -15,10 +16,13 @@ mod tests;
 use vigil_crdt::control::ColdObject;
 use vigil_model::Class;
 
+pub(super) use self::file::IndexForm;
 pub(super) use self::lookup::{IndexCache, Verdict};
 use super::ColdStorage;
+use super::encryption::Writing;
 use super::error::ColdStorageError;
 use super::object::{Opened, name};
+use crate::base::encryption::envelope::stored_bytes;
 
 const OBJECT_ENDING: &str = ".vigil";
 const INDEX_ENDING: &str = "-index.vigil";
@@ -40,12 +44,17 @@ fn is_indexed(class: Class) -> bool {
 
 impl ColdStorage {
     /// Writes the index of an object. The caller holds [`ColdStorage::busy`].
-    pub(super) fn write_index(&self, listed: &ColdObject, opened: &Opened) -> Result<(), ColdStorageError> {
+    pub(super) fn write_index(
+        &self,
+        listed: &ColdObject,
+        opened: &Opened,
+        writing: &Writing,
+    ) -> Result<(), ColdStorageError> {
         if !is_indexed(listed.class) {
             return Ok(());
         }
         let bytes = build::index_of(&*self.store, listed, opened, &self.identity.key)?;
-        self.wait(self.opened()?.put(&name_for(&name(listed)), bytes))
+        self.wait(self.opened()?.put(&name_for(&name(listed)), writing.encode(bytes)?))
     }
 
     /// Writes the index of one of this node's objects, unless it is there and correct. Only the author does so, because
@@ -57,13 +66,14 @@ impl ColdStorage {
         let objects = self.opened()?;
         let index = name_for(&name(listed));
         let correct = build::index_of(&*self.store, listed, opened, &self.identity.key)?;
-        let stored = self.wait(objects.get(&index, correct.len() as u64));
-        if stored.is_ok_and(|stored| stored.as_ref() == Some(&correct)) {
+        let stored = self.wait(objects.get(&index, stored_bytes(correct.len() as u64)));
+        let content = stored.and_then(|stored| self.decode(&index, stored.unwrap_or_default()));
+        if content.is_ok_and(|content| content == correct) {
             return Ok(());
         }
         let _alone = self.busy.lock();
         if self.is_listed(listed) {
-            self.wait(objects.put(&index, correct))?;
+            self.wait(objects.put(&index, self.writing()?.encode(correct)?))?;
             self.indexes.clear();
             tracing::info!(name = index, "wrote the index of an object in cold storage");
         }

@@ -13,12 +13,12 @@ use vigil_backend::ClusterFailure;
 use vigil_crdt::control::Control;
 use vigil_model::{Backoff, Class, NodeId};
 
-use super::keys;
 use super::store::Store;
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Next, Outcome, Plan, Worker};
+use crate::crdt::personal::KEYS;
 
 /// How long changes of the control records gather before a round.
 const GATHER: Duration = Duration::from_millis(250);
@@ -96,7 +96,7 @@ impl Store {
         if !control.is_full(&me) {
             return Ok(());
         }
-        let lacking = keys::lacking(control, &self.keys(control));
+        let lacking = KEYS.lacking(control, &self.keys(control));
         if !lacking.is_empty() {
             if !lacking.iter().any(|(_, node)| control.member(node).is_some_and(|member| member.by == me)) {
                 clock::timer(BACKOFF).await;

@@ -1,7 +1,6 @@
 //! User accounts on this node: the directory built from control records, the personal data store, and the session
 //! signing key.
 
-mod keys;
 mod local_marks;
 mod maintenance;
 mod purge;

@@ -15,13 +15,14 @@ use vigil_crdt::control::{Change, Control, Op};
 use vigil_model::cipher::Key;
 use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, RequestId, Timestamp, Value};
 
-use super::keys::{self, Keys};
 use crate::base::clock;
 use crate::base::cluster::identity::{self, Identity};
 use crate::base::cluster::members::Members;
+use crate::base::encryption::shared_keys::{self, Keys};
+use crate::base::error::RunError;
 use crate::base::subsystem::Foundation;
 use crate::base::writing::admin::{Admin, not_written};
-use crate::crdt::personal::{CIPHERTEXT, KEY_KIND};
+use crate::crdt::personal::{CIPHERTEXT, KEYS};
 use crate::crdt::retention::RetentionTracker;
 use crate::node::briefing::{Briefing, Held, topics};
 
@@ -63,11 +64,11 @@ impl Store {
     }
 
     pub(super) fn keys(&self, control: &Control) -> Keys {
-        let count = control.documents().of_kind(KEY_KIND).len();
+        let count = control.documents().of_kind(KEYS.kind).len();
         let mut known = self.keys.lock();
         if known.0 != count {
             known.0 = count;
-            known.1.extend(keys::given(control, &self.identity.key));
+            KEYS.receive(control, &self.identity.key, &mut known.1);
         }
         known.1.clone()
     }
@@ -100,7 +101,7 @@ impl Store {
         let encrypted = self.ciphertext(&at.event)?;
         let mut value = Vec::new();
         let context = context(topic.owner, topic.name);
-        keys::cipher(&key, &at.salt.0).decrypt(0, &context, &encrypted, &mut value).then_some(value)
+        shared_keys::cipher(&key, &at.salt.0).decrypt(0, &context, &encrypted, &mut value).then_some(value)
     }
 
     fn ciphertext(&self, event: &EventId) -> Option<Vec<u8>> {
@@ -140,7 +141,7 @@ impl Store {
         let key = self.key_to_write().await?;
         let salt = Hash(random()?);
         let mut encrypted = Vec::new();
-        keys::cipher(&key, &salt.0).encrypt(0, &context(owner, topic), value, &mut encrypted);
+        shared_keys::cipher(&key, &salt.0).encrypt(0, &context(owner, topic), value, &mut encrypted);
         let mut fields = RecordBuilder::new();
         let mut records = Records::new();
         fields.push("event.action", Value::Str("personal.store"));
@@ -149,7 +150,7 @@ impl Store {
         let receipt = self.admin.append(Class::Audit, records).await.map_err(|refusal| not_written(&refusal))?;
         let event =
             EventId { log: receipt.log, seq: receipt.placed.seq, class: Class::Audit, offset: receipt.placed.first };
-        Ok(Location { event, key: keys::id_of(&key), salt })
+        Ok(Location { event, key: shared_keys::id_of(&key), salt })
     }
 
     /// Erases all data of a person on every member. Returns the request id, or `None` if nothing was left to erase.
@@ -229,9 +230,8 @@ impl Store {
         let _sharing = self.sharing.lock().await;
         let control = self.members.snapshot();
         let mut all = self.keys(&control);
-        let unexposed = all.iter().find(|(id, _)| !keys::is_exposed(&control, id)).map(|(_, key)| *key);
-        let key = unexposed.map_or_else(random, Ok)?;
-        all.insert(keys::id_of(&key), key);
+        let key = KEYS.current(&control, &all).map_or_else(random, Ok)?;
+        all.insert(shared_keys::id_of(&key), key);
         self.give(&all).await?;
         Ok(key)
     }
@@ -243,11 +243,8 @@ impl Store {
     }
 
     async fn give(&self, all: &Keys) -> Result<(), ClusterFailure> {
-        let mut changes = Vec::new();
-        for (key, member) in keys::lacking(&self.members.snapshot(), all) {
-            changes.extend(keys::wrap(&key, &member, &random()?));
-        }
-        self.change(KEY_KIND, changes).await
+        let changes = KEYS.give(&self.members.snapshot(), all).map_err(internal)?;
+        self.change(KEYS.kind, changes).await
     }
 }
 
@@ -257,7 +254,11 @@ fn context(owner: PersonId, topic: &str) -> Vec<u8> {
 }
 
 fn random<const N: usize>() -> Result<[u8; N], ClusterFailure> {
-    identity::random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))
+    identity::random().map_err(internal)
+}
+
+fn internal(error: RunError) -> ClusterFailure {
+    fail(FailureKind::Internal, "internal", &error.to_string(), "try again")
 }
 
 fn unreadable() -> ClusterFailure {
