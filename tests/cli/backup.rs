@@ -172,3 +172,28 @@ fn the_files_of_models_are_restored_even_after_an_interruption() {
     assert_eq!(models(&data).len(), 1);
     assert_eq!(models(&restored), models(&data));
 }
+
+#[test]
+fn a_changed_manifest_is_refused_and_an_unsigned_one_is_named() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let [data, dest, restored] = ["data", "backups", "restored"].map(|name| place.path().join(name));
+    let node = NodeProcess::start(&data);
+    let made = backup(&node, &dest, &[]);
+    let path = made["path"].as_str().expect("a path");
+    let signer = json(&["backup", "verify", path], 0)["backups"][0]["signed_by"].clone();
+    let file = Path::new(path).join("manifest.json");
+    let text = std::fs::read_to_string(&file).expect("readable");
+    let restore_with = |manifest: String| {
+        std::fs::write(file.with_extension("blake3"), blake3::hash(manifest.as_bytes()).to_string()).expect("writable");
+        std::fs::write(&file, manifest).expect("writable");
+        run(&["restore", path, "--data-dir", &restored.to_string_lossy()])
+    };
+    let refused = restore_with(text.replace("\"made\": \"2", "\"made\": \"1"));
+    assert_eq!(refused.status.code(), Some(7), "{refused:?}");
+    json(&["backup", "verify", path], 7);
+    assert_eq!(signer, node.client().get("/v1/status", &[]).expect("reachable").json()["node"]);
+
+    let unsigned = restore_with(text.lines().filter(|line| !line.contains("\"signature\"")).collect());
+    assert!(unsigned.status.success() && errors(&unsigned).contains("not signed"), "{unsigned:?}");
+    assert!(there(&restored.join("created-closed")), "`bootstrap.closed` applies as to a new directory");
+}

@@ -42,6 +42,7 @@ fn edit_manifest(backup: &Path, edit: impl FnOnce(&mut serde_json::Value)) {
     let file = backup.join("manifest.json");
     let mut manifest = serde_json::from_slice(&std::fs::read(&file).expect("there")).expect("JSON");
     edit(&mut manifest);
+    manifest["signature"].take();
     std::fs::write(&file, manifest.to_string()).expect("writable");
     let hash = blake3::hash(manifest.to_string().as_bytes()).to_string();
     std::fs::write(file.with_extension("blake3"), hash).expect("writable");

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use vigil_client::{Exit, Failure};
-use vigil_runtime::backup_directory::{Backup, BackupError, list as backups};
+use vigil_runtime::backup_directory::{Backup, BackupError, Manifest, list as backups};
 
 use crate::Context;
 use crate::args::template;
@@ -75,4 +75,12 @@ pub(super) fn failure(error: &BackupError) -> Failure {
         BackupError::File { .. } => Exit::No,
     };
     Failure::new(exit, error.to_string())
+}
+
+/// Says who vouches for a backup. Anybody can sign one with a key of their own, so the reader must know the id.
+pub(super) fn signature_text(manifest: &Manifest) -> String {
+    match manifest.signer() {
+        Some(node) => format!("signed by node {node}"),
+        None => "not signed: unless an earlier release made it, it was changed".to_owned(),
+    }
 }

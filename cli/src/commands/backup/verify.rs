@@ -7,7 +7,7 @@ use vigil_client::{Exit, Failure};
 use vigil_model::units::{count_text, size_round};
 use vigil_runtime::backup_directory::{Backup, Damage, Verifier, note_verified};
 
-use super::{failure, found};
+use super::{failure, found, signature_text};
 use crate::Context;
 use crate::output::bytes_bar::BytesBar;
 use crate::output::{print_json, stdout};
@@ -49,7 +49,9 @@ fn print_results(context: &Context, rows: &[(&Backup, Vec<Damage>)]) -> Result<(
     if context.style.json {
         let row = |(backup, damaged): &(&Backup, Vec<Damage>)| {
             let damaged: Vec<_> = damaged.iter().map(|it| json!({ "file": it.file, "why": it.why })).collect();
-            json!({ "path": backup.path.display().to_string(), "sound": damaged.is_empty(), "damaged": damaged })
+            let path = backup.path.display().to_string();
+            let signer = backup.manifest.as_ref().ok().and_then(|manifest| manifest.signer());
+            json!({ "path": path, "sound": damaged.is_empty(), "damaged": damaged, "signed_by": signer })
         };
         return print_json(json!({ "backups": rows.iter().map(row).collect::<Vec<_>>() }).to_string().as_bytes());
     }
@@ -60,7 +62,8 @@ fn print_results(context: &Context, rows: &[(&Backup, Vec<Damage>)]) -> Result<(
             (Ok(manifest), []) => {
                 let files = count_text(manifest.files.len() as u64);
                 let bytes = size_round(manifest.bytes());
-                std::io::Write::write_fmt(&mut out, format_args!("{path}: sound, {files} files, {bytes}\n"))?;
+                let signed = signature_text(manifest);
+                std::io::Write::write_fmt(&mut out, format_args!("{path}: sound, {files} files, {bytes}; {signed}\n"))?;
             }
             (_, damaged) => {
                 for damage in damaged {

@@ -14,7 +14,7 @@ use vigil_runtime::backup_directory::{Backup, BackupError, Manifest, Restored, r
 
 use crate::Context;
 use crate::args::template;
-use crate::commands::backup::{failure, found};
+use crate::commands::backup::{failure, found, signature_text};
 use crate::output::bytes_bar::BytesBar;
 use crate::output::{Paint, print_json};
 use erasures::ErasureSource;
@@ -115,6 +115,7 @@ fn print_summary(
         let object = json!({
             "data_dir": dir.to_string(), "node": manifest.node, "made": manifest.made, "events": manifest.events,
             "identity": restored.identity, "files": restored.files, "bytes": restored.bytes,
+            "signed_by": manifest.signer(),
         });
         return print_json(object.to_string().as_bytes());
     }
@@ -125,6 +126,7 @@ fn print_summary(
         restored.files,
         size_round(restored.bytes),
     ));
+    style.note(&format!("the backup is {}", signature_text(manifest)));
     if manifest.has(vigil_runtime::encryption::FILE) {
         style.note("it is encrypted: start it with the key that the node had when the backup was made");
     }

@@ -18,6 +18,9 @@ pub(crate) const CHECKPOINT_DIR: &str = "backup.tmp";
 /// synced with a member.
 pub(crate) const RESTORED_FILE: &str = "restored";
 
+/// Marks a data directory to which `bootstrap.closed` applies: one that was created with it, or restored.
+pub(crate) const CLOSED_FILE: &str = "created-closed";
+
 /// The log's subdirectory, in a data directory and in a backup.
 pub(crate) const LOG_DIR: &str = "log";
 

@@ -171,7 +171,8 @@ impl BackupRun<'_> {
         let extras = self.extras(identity);
         let previous = redundancy::noted_backup(&self.service.data_dir);
         let models = &self.service.data_dir.join(MODELS_DIR);
-        let job = Job { log: &checkpoint, models, extras, dest, previous, stamp, manifest };
+        let key = &self.service.identity.key;
+        let job = Job { log: &checkpoint, models, extras, dest, previous, stamp, manifest, key };
         job.write(progress).map_err(|error| failed(&error))
     }
 

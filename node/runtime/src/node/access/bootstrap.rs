@@ -18,14 +18,13 @@ use super::service::AccessService;
 use super::tokens::Tokens;
 use crate::base::clock;
 use crate::base::cluster::identity;
+use crate::base::data_dir::CLOSED_FILE;
 use crate::base::error::RunError;
 use crate::base::os::files::{read_secrets, write_private};
 use crate::base::subsystem::Foundation;
 use crate::gossip::membership::join::supervision::await_admission;
 use crate::gossip::membership::service::Membership;
 
-/// Marks a data directory that was created with `bootstrap.closed`.
-const CLOSED_FILE: &str = "created-closed";
 /// Allowed length of a token's secret, without the optional prefix.
 const SECRET_CHARS: std::ops::RangeInclusive<usize> = 32..=256;
 /// How long a durable record may take to come into effect.

@@ -1,17 +1,20 @@
 //! The manifest of a backup: `manifest.json`, and a file with its hash.
 //!
 //! The manifest lists every file with its BLAKE3 hash, the logs with their ends, and the known erasure requests.
-//! Neither file is signed, so they detect damage but not tampering.
+//! The node signs the hash of the manifest's text, in which the digits of the signature are zeros. The signature is no
+//! file of its own, because earlier releases take a file that is not listed for damage.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::ops::Range;
 use std::path::Path;
 
+use data_encoding::HEXLOWER;
+use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
 use serde::{Deserialize, Serialize};
 use vigil_backend::KnownErasure;
 use vigil_crdt::LogHead;
-use vigil_model::{Class, ClassSet, Hash};
+use vigil_model::{Class, ClassSet, Hash, NodeId};
 
 use super::{BackupError, files};
 use crate::crdt::retention::floor;
@@ -24,6 +27,7 @@ pub(super) const HASH_FILE: &str = "manifest.blake3";
 const FORMAT: u32 = 1;
 /// Maximum size of a manifest, enough for about a million files.
 const BYTES_MAX: u64 = 128 << 20;
+const SIGNATURE_DOMAIN: &str = "vigil backup manifest v1";
 
 /// Describes the contents of a backup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,6 +40,9 @@ pub struct Manifest {
     pub made: String,
     /// The node's public key.
     pub node: String,
+    /// The signature by that key, in hex, which [`Manifest::load`] has checked. Earlier releases did not sign.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub signature: Option<String>,
     /// The node's name.
     pub name: String,
     /// The node's cluster id.
@@ -132,9 +139,21 @@ impl Manifest {
         self.files.iter().find(|file| length(file) != Some(file.bytes)).map(|file| file.path.as_str())
     }
 
-    /// Writes the manifest and its hash into a backup.
-    pub(super) fn save(&self, dir: &Path) -> Result<(), BackupError> {
-        let text = serde_json::to_string_pretty(self).expect("plain data") + "\n";
+    /// Returns the id of the node that has signed the manifest, if it is signed.
+    pub fn signer(&self) -> Option<&str> {
+        self.signature.as_ref().map(|_| self.node.as_str())
+    }
+
+    fn text(&self) -> String {
+        serde_json::to_string_pretty(self).expect("plain data") + "\n"
+    }
+
+    /// Signs the manifest, and writes it and its hash into a backup.
+    pub(super) fn save(&mut self, dir: &Path, key: &SigningKey) -> Result<(), BackupError> {
+        self.signature = Some(blank_signature());
+        let signature = key.sign(&Hash::of(SIGNATURE_DOMAIN, self.text().as_bytes()).0);
+        self.signature = Some(HEXLOWER.encode(&signature.to_bytes()));
+        let text = self.text();
         let hash = Hash(*blake3::hash(text.as_bytes()).as_bytes()).to_hex() + "\n";
         for (file, text) in [(FILE, text), (HASH_FILE, hash)] {
             files::write(&dir.join(file), &text)?;
@@ -142,7 +161,7 @@ impl Manifest {
         files::sync_dir(dir)
     }
 
-    /// Reads the manifest and verifies its hash.
+    /// Reads the manifest and verifies its hash, and its signature if it has one.
     pub fn load(dir: &Path) -> Result<Manifest, BackupError> {
         let path = dir.join(FILE);
         let wrong = |why: String| BackupError::Manifest { path: path.clone(), why };
@@ -157,8 +176,24 @@ impl Manifest {
         }
         let manifest: Manifest = serde_json::from_slice(&text).map_err(|error| wrong(error.to_string()))?;
         match manifest.format {
+            FORMAT if manifest.signature.as_ref().is_some_and(|it| !is_signed(&text, &manifest.node, it)) => {
+                Err(wrong("it was changed after its node signed it".to_owned()))
+            }
             FORMAT => Ok(manifest),
             other => Err(wrong(format!("it has format {other}, this program knows {FORMAT}; use a newer vigil"))),
         }
     }
+}
+
+fn blank_signature() -> String {
+    "00".repeat(Signature::BYTE_SIZE)
+}
+
+/// Checks the text as it is stored, which may have fields that this release does not know.
+fn is_signed(text: &[u8], node: &str, signature: &str) -> bool {
+    let key = NodeId::parse(node).and_then(|node| VerifyingKey::from_bytes(&node.0).ok());
+    let parsed = HEXLOWER.decode(signature.as_bytes()).ok().and_then(|bytes| Signature::from_slice(&bytes).ok());
+    let (Some(key), Some(parsed), Ok(text)) = (key, parsed, std::str::from_utf8(text)) else { return false };
+    let signed = text.replacen(signature, &blank_signature(), 1);
+    key.verify_strict(&Hash::of(SIGNATURE_DOMAIN, signed.as_bytes()).0, &parsed).is_ok()
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::manifest::Manifest;
 use super::{BackupError, HOME_FILE, KEY_FILE, LAST_FILE, Verifier, files};
-use crate::base::data_dir::{LOG_DIR, MODELS_DIR, RESTORED_FILE, is_in_use};
+use crate::base::data_dir::{CLOSED_FILE, LOG_DIR, MODELS_DIR, RESTORED_FILE, is_in_use};
 
 /// Directory of the log until it is fully restored. A node refuses to start while it exists, because it would start as
 /// a new node.
@@ -71,6 +71,8 @@ pub fn restore(
         files::copy(key, &to.join(KEY_FILE))?;
     }
     files::write(&to.join(RESTORED_FILE), &format!("{}\n", manifest.made))?;
+    // A restore knows no settings. The mark has no effect without `bootstrap.closed`.
+    files::write(&to.join(CLOSED_FILE), "")?;
     let backup = from.canonicalize().map_err(|error| BackupError::file("read", from, error))?;
     files::write(&to.join(LAST_FILE), &format!("{}\n", backup.display()))?;
     files::sync_dir(&models)?;
@@ -95,7 +97,7 @@ fn leftovers(dir: &Path, manifest: &Manifest, key: Option<&Path>) -> Result<Vec<
         let is_ours = |name: &String| {
             Path::new(name).starts_with(UNFINISHED)
                 || (!Path::new(name).starts_with(LOG_DIR) && manifest.has(name))
-                || [RESTORED_FILE, LAST_FILE].contains(&name.as_str())
+                || [RESTORED_FILE, CLOSED_FILE, LAST_FILE].contains(&name.as_str())
                 || (name == KEY_FILE && key.is_some_and(is_copy))
         };
         let names = files::below(dir)?;

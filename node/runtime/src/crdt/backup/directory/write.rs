@@ -8,6 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use ed25519_dalek::SigningKey;
 use vigil_model::Hash;
 
 use super::list::list;
@@ -55,6 +56,8 @@ pub(crate) struct Job<'a> {
     pub(crate) stamp: Stamp,
     /// The manifest, to which the files are added.
     pub(crate) manifest: Manifest,
+    /// The node's key, which signs the manifest.
+    pub(crate) key: &'a SigningKey,
 }
 
 /// A completed backup.
@@ -117,7 +120,7 @@ impl Job<'_> {
         }
         self.manifest.files.sort_by(|a, b| a.path.cmp(&b.path));
         files::sync_dir(&part.join(LOG_DIR))?;
-        self.manifest.save(part)?;
+        self.manifest.save(part, self.key)?;
         Ok(new_bytes)
     }
 
