@@ -22,7 +22,7 @@ END
 
 lint_scripts_and_workflows() {
     shellcheck --external-sources install.sh scripts/test-packages scripts/packaging/unpack-image scripts/packaging/tests/*.sh \
-        scripts/packaging/deb/DEBIAN/p*
+        scripts/packaging/deb/DEBIAN/p* scripts/sign-release
     local PATH="$PATH:$cache/actionlint/bin"
     if ! command -v actionlint >/dev/null && command -v micromamba >/dev/null; then
         micromamba create -q -y -p "$cache/actionlint" -c conda-forge actionlint >&2
@@ -88,6 +88,23 @@ check_installer() {
     refuses 'nothing was installed' "${install[@]}" --from "$served"
     prints "$sum" sha256sum "$prefix/bin/vigil"
     kill "$server"
+}
+
+check_signature() {
+    if ! command -v ssh-keygen >/dev/null; then
+        say "skipping the signature: ssh-keygen is not installed"
+        return
+    fi
+    local signed="$scratch/signed"
+    mkdir "$signed"
+    cp install.sh "$signed"
+    (cd "$signed" && sha256sum install.sh >SHA256SUMS)
+    ssh-keygen -q -t ed25519 -N '' -f "$signed/key"
+    echo "vigil $(cat "$signed/key.pub")" >"$signed/signers"
+    scripts/sign-release "$signed/key" "$signed"
+    local verify=(ssh-keygen -Y verify -f "$signed/signers" -I vigil -n vigil-release -s "$signed/SHA256SUMS.sig")
+    prints Good "${verify[@]}" <"$signed/SHA256SUMS"
+    refuses 'Could not verify' "${verify[@]}" <<<'other sums'
 }
 
 check_reproducible() {
