@@ -1,14 +1,14 @@
 //! `vigil config`: checks, shows, writes and reloads settings.
 
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 use vigil_client::{Exit, Failure};
-use vigil_runtime::ReloadOutcome;
+use vigil_runtime::{ReloadOutcome, ReloadRequest};
 use vigil_settings::{Layers, Loaded, Problem, Severity, commented_file, load, origin_rows};
 
 use crate::Context;
@@ -143,24 +143,26 @@ fn table(rows: &[[String; 3]], origin: bool) -> Table {
 fn reload(style: &OutputStyle, pid: i32, data_dir: Option<PathBuf>, file: Option<PathBuf>) -> Result<Exit, Failure> {
     let loaded = load(&Layers::of_process(file, Vec::new()));
     report(&loaded)?;
-    let data_dir = data_dir.unwrap_or_else(|| loaded.settings().data_dir);
-    let unreadable = |error| Failure::new(Exit::No, format!("cannot use {}: {error}", data_dir.display()));
-    // That of an earlier signal.
-    ReloadOutcome::take_from(&data_dir).map_err(unreadable)?;
-    kill_process(Pid::from_raw(pid).expect("the option is positive"), Signal::HUP)
-        .map_err(|error| Failure::new(Exit::Unreachable, format!("cannot signal process {pid}: {error}")))?;
+    let data_dir = data_dir.or_else(|| data_dir_flag_of(pid)).unwrap_or_else(|| loaded.settings().data_dir);
+    let unknown = |why: String| {
+        Failure::new(Exit::Partial, format!("the node was told to reload, but {why}"))
+            .hint(format!("check that {} is its data directory, and see `vigil status`", data_dir.display()))
+    };
+    // The node reloads even if it cannot be asked for the outcome.
+    let request = ReloadRequest::place(&data_dir, std::process::id());
+    if let Err(error) = kill_process(Pid::from_raw(pid).expect("the option is positive"), Signal::HUP) {
+        request.iter().for_each(ReloadRequest::remove);
+        return Err(Failure::new(Exit::Unreachable, format!("cannot signal process {pid}: {error}")));
+    }
+    let request = request.map_err(|error| unknown(format!("cannot be asked for the outcome: {error}")))?;
 
     let deadline = Instant::now() + RELOAD_PATIENCE;
-    let outcome = loop {
-        if let Some(outcome) = ReloadOutcome::take_from(&data_dir).map_err(unreadable)? {
-            break outcome;
-        }
-        if Instant::now() > deadline {
-            return Err(Failure::new(Exit::Partial, "the node has not said whether it took the settings")
-                .hint(format!("check that {} is its data directory, and see `vigil status`", data_dir.display())));
-        }
+    while request.outcome().is_none() && Instant::now() < deadline {
         std::thread::sleep(RELOAD_POLL_INTERVAL);
-    };
+    }
+    let outcome = request.outcome();
+    request.remove();
+    let outcome = outcome.ok_or_else(|| unknown("has not said whether it took the settings".to_owned()))?;
     match outcome {
         ReloadOutcome::Applied => style.note("the node has reloaded its settings"),
         ReloadOutcome::NeedsRestart => style.note("the node has reloaded its settings; some changes need a restart"),
@@ -170,6 +172,15 @@ fn reload(style: &OutputStyle, pid: i32, data_dir: Option<PathBuf>, file: Option
         }
     }
     Ok(Exit::Ok)
+}
+
+/// Returns the `--data-dir` with which a process was started. A drop-in may add that to `ExecStart` alone.
+fn data_dir_flag_of(pid: i32) -> Option<PathBuf> {
+    let process = Path::new("/proc").join(pid.to_string());
+    let command_line = std::fs::read_to_string(process.join("cmdline")).ok()?;
+    let (_, after_flag) = command_line.split_once("\0--data-dir")?;
+    let value = after_flag.strip_prefix(['=', '\0'])?.split('\0').next()?;
+    Some(process.join("cwd").join(value))
 }
 
 fn init() -> Result<Exit, Failure> {

@@ -20,7 +20,7 @@ pub use crate::base::clock::now;
 pub use crate::base::error::{DAMAGE_REMEDY, RunError};
 pub use crate::base::logging::{LogFormat, start_logging};
 pub use crate::base::os::cpu::of_this_thread as cpu_of_this_thread;
-pub use crate::base::os::reload_outcome::ReloadOutcome;
+pub use crate::base::os::reload_outcome::{ReloadOutcome, ReloadRequest};
 pub use crate::base::started::{Ended, Started};
 pub use crate::base::{encryption, limits};
 pub use crate::crdt::backup::directory as backup_directory;

@@ -125,15 +125,19 @@ fn a_service_waits_for_an_address_that_the_machine_does_not_have_yet() {
 #[test]
 fn a_reload_fails_if_the_node_refuses_valid_settings() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let [socket, settings, data] =
-        ["notify", "vigil.yaml", "data"].map(|name| place.path().join(name).display().to_string());
+    let [socket, settings] = ["notify", "vigil.yaml"].map(|name| place.path().join(name).display().to_string());
     std::fs::write(&settings, "").expect("writable");
     let manager = Manager(UnixDatagram::bind(&socket).expect("a socket can be made"));
     let node = NodeProcess::spawn(&place.path().join("data"), &notifying(&socket, &["--config", &settings]));
     manager.expect("READY=1\n");
     let pid = node.pid().to_string();
-    let reload = || run(&["config", "reload", "--pid", &pid, "--config", &settings, "--data-dir", &data]);
-    assert_eq!(reload().status.code(), Some(0));
+    let reload = || run(&["config", "reload", "--pid", &pid, "--config", &settings]);
+    // Only the node's command line names its data directory. Calls that overlap each get an answer.
+    std::thread::scope(|scope| {
+        for _ in 0..3 {
+            scope.spawn(|| assert_eq!(reload().status.code(), Some(0)));
+        }
+    });
 
     let occupied = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
     let address = occupied.local_addr().expect("it is bound");

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::{Inputs, TIME_LIMIT, summarise};
 use crate::base::clock::{self, Instant};
+use crate::base::os::reload_outcome::ReloadRequest;
 use crate::base::worker::{Next, Outcome, Worker};
 
 /// How often the settings files and certificates are checked for changes, and stage summaries are collected.
@@ -26,8 +27,9 @@ impl Upkeep {
 impl Worker for Upkeep {
     async fn round(&mut self) -> Outcome {
         if std::mem::take(&mut self.is_reload_requested) {
+            let requests = tokio::task::block_in_place(|| ReloadRequest::waiting_in(&self.inputs.settings.data_dir));
             let outcome = self.inputs.reload().await;
-            tokio::task::block_in_place(|| outcome.leave_in(&self.inputs.settings.data_dir));
+            tokio::task::block_in_place(|| requests.iter().for_each(|request| request.answer(outcome)));
         }
         if Instant::now() >= self.poll_due {
             self.poll_due = Instant::now() + clock::until_next_multiple(POLL_INTERVAL);
