@@ -80,7 +80,11 @@ fn longest(lengths: &[usize], mut room: usize) -> usize {
 fn put_cut(value: Value<'_>, longest: usize, out: &mut Vec<u8>) {
     match value {
         Value::Str(text) => Value::Str(front_without_half_secret(text, longest)).encode(out),
-        Value::Bytes(bytes) => Value::Bytes(&bytes[..bytes.len().min(longest)]).encode(out),
+        Value::Bytes(bytes) if bytes.len() > longest => {
+            // Bytes are scrubbed too. This text has their secrets at the same positions.
+            let text: String = bytes.iter().map(|byte| if byte.is_ascii() { char::from(*byte) } else { 'x' }).collect();
+            Value::Bytes(&bytes[..front_without_half_secret(&text, longest).len()]).encode(out);
+        }
         Value::List(list) => Value::List(List::from_encoded(&cut_items(list, longest))).encode(out),
         other => other.encode(out),
     }
@@ -148,6 +152,7 @@ mod tests {
             for longest in 0.."it is ".len() + secret.len() {
                 let mut cut = Vec::new();
                 put_cut(Value::Str(&text), longest, &mut cut);
+                put_cut(Value::Bytes(text.as_bytes()), longest, &mut cut);
                 assert!(!String::from_utf8_lossy(&cut).contains(start), "{secret} at {longest}");
             }
         }
