@@ -25,6 +25,8 @@ pub struct Restrictions {
     pub cuts: BTreeMap<NodeId, Vec<Cut>>,
     /// The restricted members whose control records have used up their quota on this node.
     pub over_quota: BTreeSet<NodeId>,
+    /// Whether the logs of all restricted members must wait until this node has room again.
+    pub are_postponed: bool,
 }
 
 /// Where a member's full rights ended.
@@ -50,16 +52,24 @@ impl Restrictions {
         ClassSet::ALL.without(classes.with(Class::Control))
     }
 
-    /// Whether this node takes no blocks or bodies of `author`'s logs from `sender`. What a full member has accepted is
-    /// always taken, so that full members converge.
+    /// Whether this node now takes no blocks or bodies of `author`'s logs from `sender`.
     pub fn refuses(&self, sender: &NodeId, author: &NodeId) -> bool {
+        self.exceeds_quota(sender, author) || (self.are_postponed && self.is_restricted(author))
+    }
+
+    /// The quota does not apply to what a full member has accepted, so that full members converge.
+    fn exceeds_quota(&self, sender: &NodeId, author: &NodeId) -> bool {
         self.over_quota.contains(author) && self.is_restricted(sender)
     }
 
     /// Whether this node does not even wait for what `peer` holds of `author`'s logs. It does wait for the author
     /// itself, because answers without the refused events are incomplete.
     pub(crate) fn disregards(&self, peer: &NodeId, author: &NodeId) -> bool {
-        peer != author && self.refuses(peer, author)
+        peer != author && self.exceeds_quota(peer, author)
+    }
+
+    fn refuses_any(&self) -> bool {
+        self.are_postponed || !self.over_quota.is_empty()
     }
 
     /// Whether a peer with this newest protocol version must not be linked.
@@ -76,7 +86,7 @@ impl Gossip {
 
     pub(crate) fn set_restrictions(&mut self, restrictions: Restrictions, now: u64, effects: &mut Vec<GossipEffect>) {
         self.change_fetching(now, effects, |gossip| {
-            let refusals_may_differ = !gossip.restrictions.over_quota.is_empty() || !restrictions.over_quota.is_empty();
+            let refusals_may_differ = gossip.restrictions.refuses_any() || restrictions.refuses_any();
             gossip.restrictions = restrictions;
             if refusals_may_differ {
                 gossip.renew_wants();

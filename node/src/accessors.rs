@@ -38,6 +38,7 @@ impl Node {
             received_in_flight: self.pipeline.peer_blocks(),
             fenced: self.fenced.clone(),
             cloned_node: self.cloned_node(),
+            refused_fork_reporters: self.refused_fork_reporters(),
             quotas: self.quotas.running_out(&self.control),
         }
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use vigil_crdt::control::Op;
 use vigil_crdt::replica::ForkProof;
 use vigil_gossip::Link;
-use vigil_model::{Backoff, LogId, SignedHeader};
+use vigil_model::{Backoff, LogId, NodeId, SignedHeader};
 
 use crate::clock::Elapsed;
 use crate::limits::SUSPECTS_MAX;
@@ -42,6 +42,8 @@ impl PendingProof {
 pub(crate) struct Forks {
     suspects: BTreeMap<(LogId, u64), Suspect>,
     alarms: BTreeMap<LogId, PendingProof>,
+    /// By restricted member, the place of the last fork that was not taken on its word.
+    pub(crate) refused: BTreeMap<NodeId, (LogId, u64)>,
 }
 
 impl Forks {

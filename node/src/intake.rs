@@ -45,8 +45,15 @@ impl Node {
             SpaceState::Open if self.index_has_room() && !self.has_no_room_for_peers() => Intake::Everything,
             SpaceState::Open => Intake::Essential,
             SpaceState::NoSpace(_) if self.space.has_reserve_for_peers() => Intake::Essential,
-            SpaceState::NoSpace(why) => Intake::Nothing(format!("its reserved space is used up ({why})")),
+            SpaceState::NoSpace(why) => Intake::Nothing(self.describe_used_reserve(why)),
             SpaceState::Broken(why) => Intake::Nothing(format!("its store fails ({why})")),
+        }
+    }
+
+    fn describe_used_reserve(&self, why: &str) -> String {
+        match self.space.largest_user_of_reserve().and_then(|node| self.control.member(node)) {
+            Some(member) => format!("its reserved space is used up, the largest part by {} ({why})", member.name),
+            None => format!("its reserved space is used up ({why})"),
         }
     }
 
@@ -66,6 +73,9 @@ impl Node {
 
     /// Tells the replication state machine when it must stop or may resume pulling data.
     pub(crate) fn report_intake(&mut self) {
+        if self.postpones_restricted() != self.restrictions.are_postponed {
+            self.apply_roles();
+        }
         let paused = match self.intake() {
             Intake::Everything => false,
             Intake::Essential => true,

@@ -140,6 +140,12 @@ impl Pipeline {
         true
     }
 
+    /// Returns the offer of a peer's block.
+    pub(crate) fn offer_of(&self, ticket: Ticket) -> Option<&Offer> {
+        let Work::Peer { offer, .. } = &self.blocks.get(&ticket)?.work else { return None };
+        Some(offer)
+    }
+
     fn working(&mut self, ticket: Ticket) -> Option<&mut Block> {
         assert!(ticket <= self.last, "only a ticket that was given out is worked on");
         let block = self.blocks.get_mut(&ticket)?;

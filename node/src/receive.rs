@@ -187,7 +187,7 @@ impl Node {
         let log = offer.log;
         let seq = offer.seq;
         let hash = offer.header;
-        self.space.received(offer.bytes);
+        self.space.received(log.node, offer.bytes);
         if backfill {
             self.inbox.backfill(&offer);
         }
@@ -241,7 +241,10 @@ impl Node {
     pub(crate) fn checked(&mut self, ticket: Ticket, outcome: Result<Checked, Fault>, effects: &mut Effects) {
         match outcome {
             Ok(checked) => {
-                if !self.pipeline.checked(ticket, checked) {
+                if let Some(fork) = self.unvouched_fork(ticket, &checked) {
+                    self.forks.refused.insert(checked.header.header.log.node, fork);
+                    self.turn_down(ticket, OfferOutcome::Fault(Fault::Member), effects);
+                } else if !self.pipeline.checked(ticket, checked) {
                     self.turn_down(ticket, OfferOutcome::Fault(Fault::Holes), effects);
                 }
             }
@@ -288,6 +291,9 @@ impl Node {
             Fit::Next => OfferOutcome::Store,
             Fit::Broken => OfferOutcome::Fault(Fault::Chain),
             Fit::Known => OfferOutcome::Known,
+            Fit::Taken if !self.is_vouched_for(offer) && self.control.is_new_fork_of_removed(&offer.log, offer.seq) => {
+                OfferOutcome::Unwanted
+            }
             Fit::Taken => OfferOutcome::Suspect,
             Fit::Gap => OfferOutcome::Later,
         }
@@ -367,6 +373,13 @@ impl Node {
             return;
         }
         let at = Some((theirs.header.log, theirs.header.seq));
+        if self.gossip.is_restricted_link(link)
+            && self.control.is_new_fork_of_removed(&theirs.header.log, theirs.header.seq)
+        {
+            self.inbox.fault(Fault::Member);
+            self.queue_gossip(Event::Refused { link, fault: Fault::Member, at });
+            return;
+        }
         let own = theirs.header.log == self.logs.own();
         match ForkProof::new(*ours, *theirs) {
             Ok(proof) => {

@@ -1,9 +1,10 @@
-//! Tells replication which members are restricted.
+//! Tells replication which members are restricted, and decides what is not taken from them.
 
+use vigil_crdt::control::Op;
 use vigil_gossip::{Cut, Event, Interest, Restrictions};
-use vigil_model::{ClassSet, LogId};
+use vigil_model::{ClassSet, LogId, NodeId};
 
-use crate::input::Offer;
+use crate::input::{Checked, Offer, Ticket};
 use crate::node::Node;
 
 impl Node {
@@ -33,12 +34,43 @@ impl Node {
         !offer.imported && self.restrictions.refuses(&offer.peer, &offer.log.node)
     }
 
+    /// Whether a full member or the operator stands behind an offer.
+    pub(crate) fn is_vouched_for(&self, offer: &Offer) -> bool {
+        offer.imported || self.control.is_full(&offer.peer)
+    }
+
+    /// Returns where a block proves a removed member's log to be forked, if no full member has written or accepted it.
+    /// Like the quota, this decides what is stored, so that all releases still fold the same records alike.
+    pub(crate) fn unvouched_fork(&self, ticket: Ticket, checked: &Checked) -> Option<(LogId, u64)> {
+        let offer = self.pipeline.offer_of(ticket)?;
+        if self.is_vouched_for(offer) || self.control.is_full(&offer.log.node) {
+            return None;
+        }
+        let mut forks = checked.control.iter().filter_map(|entry| match &entry.record.op {
+            Op::Fork { lower, .. } => Some((lower.header.log, lower.header.seq)),
+            _ => None,
+        });
+        forks.find(|(log, seq)| self.control.is_new_fork_of_removed(log, *seq))
+    }
+
+    /// Returns the members whose logs are still held up by such a block.
+    pub(crate) fn refused_fork_reporters(&self) -> Vec<NodeId> {
+        let refused = self.forks.refused.iter().filter(|(_, (log, seq))| !self.control.is_forked(log, *seq));
+        refused.map(|(reporter, _)| *reporter).filter(|reporter| self.control.active(reporter)).collect()
+    }
+
+    /// Whether the rest of the reserve is kept for the logs of full members, which alone can revoke access.
+    pub(crate) fn postpones_restricted(&self) -> bool {
+        self.space.is_reserve_low() && self.control.has_roles()
+    }
+
     /// Derives the restrictions from the control records.
     pub(crate) fn apply_roles(&mut self) {
         let control = &self.control;
         let mut restrictions = Restrictions {
             has_roles: control.has_roles(),
             over_quota: self.quotas.used_up(),
+            are_postponed: self.postpones_restricted(),
             ..Restrictions::default()
         };
         for (node, grants) in control.restricted() {

@@ -1,6 +1,8 @@
 //! Tracks whether the disk accepts writes and schedules disk space checks.
 
-use vigil_model::Class;
+use std::collections::BTreeMap;
+
+use vigil_model::{Class, NodeId};
 
 use crate::clock::Elapsed;
 use crate::effect::Refusal;
@@ -60,6 +62,8 @@ pub(crate) struct Space {
     exhausted: bool,
     reserve_bytes: u64,
     reserve: Reserve,
+    /// The bytes that each member's logs have taken of the reserve.
+    reserve_used: BTreeMap<NodeId, u64>,
 }
 
 impl Space {
@@ -79,6 +83,7 @@ impl Space {
             exhausted: false,
             reserve_bytes,
             reserve: Reserve::of(reserve_bytes),
+            reserve_used: BTreeMap::new(),
         }
     }
 
@@ -103,6 +108,15 @@ impl Space {
     /// Whether peers' essential records may be written although a limit is reached.
     pub(crate) fn has_reserve_for_peers(&self) -> bool {
         self.has_reserve() && !self.exhausted && self.reserve.for_peers > 0
+    }
+
+    /// Whether peers have used more than half of their part of the reserve.
+    pub(crate) fn is_reserve_low(&self) -> bool {
+        self.reserve.for_peers < Reserve::of(self.reserve_bytes).for_peers / 2
+    }
+
+    pub(crate) fn largest_user_of_reserve(&self) -> Option<&NodeId> {
+        self.reserve_used.iter().max_by_key(|(_, bytes)| **bytes).map(|(node, _)| node)
     }
 
     /// Whether this node may write records of `class` although a limit is reached. Control records are few, and one may
@@ -137,11 +151,12 @@ impl Space {
     }
 
     /// Counts a peer's block with `bytes` of bodies.
-    pub(crate) fn received(&mut self, bytes: u32) {
+    pub(crate) fn received(&mut self, author: NodeId, bytes: u32) {
         let bytes = HEADER_BYTES + u64::from(bytes);
         self.accepted += bytes;
         if self.state != SpaceState::Open {
             self.reserve.for_peers = self.reserve.for_peers.saturating_sub(bytes);
+            *self.reserve_used.entry(author).or_default() += bytes;
         }
     }
 
@@ -187,6 +202,7 @@ impl Space {
         match room {
             Ok(()) => {
                 self.reserve = Reserve::of(self.reserve_bytes);
+                self.reserve_used.clear();
                 self.state = SpaceState::Open;
             }
             Err(limit) => self.state = SpaceState::NoSpace(limit.to_string()),
@@ -284,7 +300,11 @@ mod tests {
         space.accepted(50_000);
         assert!(!space.has_reserve_for(Class::Audit));
         assert!(space.has_reserve_for(Class::Control) && space.has_reserve_for_peers());
-        space.received(30_000);
+        space.received(NodeId([2; 32]), 10_000);
+        assert!(!space.is_reserve_low());
+        space.received(NodeId([1; 32]), 20_000);
+        assert!(space.is_reserve_low());
+        assert_eq!(space.largest_user_of_reserve(), Some(&NodeId([1; 32])));
         assert!(!space.has_reserve_for_peers());
         check(&mut space, Ok(()));
         assert!(space.has_reserve_for_peers(), "room restores the reserve");

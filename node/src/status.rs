@@ -177,4 +177,6 @@ pub struct Status {
     pub cloned_node: Option<LogId>,
     /// The restricted members that have used at least half of their quota of control records.
     pub quotas: Vec<QuotaUse>,
+    /// The restricted members of which a log is refused, because it alone reports a removed member's fork.
+    pub refused_fork_reporters: Vec<vigil_model::NodeId>,
 }

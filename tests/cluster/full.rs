@@ -104,6 +104,30 @@ fn revocations_and_erasures_reach_a_full_member() {
 }
 
 #[test]
+fn a_restricted_member_cannot_use_up_the_reserve() {
+    const BLOCKS: u64 = 300;
+    let mut cluster = pair(Some("128KiB"));
+    cluster.join_restricted("shop", "{}");
+    let [big, full, shop] = &cluster.sites[..] else { panic!("three sites") };
+    let admin = administrator(big);
+    let revoked = admin.create_token(big, "leaked", full);
+    shop.wait("the tokens arrive", |site| revoked.query(site, "*").status == 200);
+    admin.fill(full);
+
+    for _ in 0..BLOCKS {
+        assert_eq!(admin.post(shop, "/v1/ingest", r#"{"message":"flood"}"#).status, 200);
+    }
+    let has_flood = |site: &Site| admin.query(site, "flood | stats count() as n").json()["rows"][0]["n"] == BLOCKS;
+    big.wait("a full member offers the flood too", has_flood);
+    admin.revoke(big, "leaked");
+    full.wait("the revocation applies", |site| revoked.query(site, "*").status == 401);
+    assert_eq!(admin.query(full, "*").json()["complete"], false);
+
+    std::fs::remove_file(full.dir.join("ballast")).expect("it is there");
+    full.wait("it catches up", |site| has_flood(site) && admin.query(site, "*").json()["complete"] == true);
+}
+
+#[test]
 fn a_member_without_reserve_stops_serving_until_it_has_caught_up() {
     let cluster = pair(Some("0B"));
     let big = &cluster.sites[0];

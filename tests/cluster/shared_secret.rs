@@ -57,6 +57,8 @@ fn only_the_founder_founds_and_it_rejoins_after_losing_its_volume() {
     assert!(cluster.sites.iter().all(|site| cluster_id(site).as_ref() == Some(&id)));
     cluster.sites[0]
         .wait("the edge node is known", |site| site.peer("node-2").is_some_and(|it| it["profile"] == "edge"));
+    let status = cluster.sites[0].client().get("/v1/status", &[]).expect("reachable").text;
+    assert!(status.contains("edge nodes are full members (1 in all, such as node-2)"), "{status}");
     cluster.sites[0].client().ingest(&events(0..10, "first"));
     cluster.sites[1].wait("the events arrive", |site| site.client().count("host:first") == 10);
 

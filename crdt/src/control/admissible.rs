@@ -64,6 +64,12 @@ impl Control {
             Op::ReplaceObjects { .. } => Ok(()),
             Op::Witness { node, positions } if self.has_checkpoint(node, positions) => Ok(()),
             Op::Witness { .. } => Err(ControlError::Malformed("this node knows no such checkpoint")),
+            // The others would refuse the block, and with it the rest of the log.
+            Op::Fork { lower, .. }
+                if self.is_restricted(author) && self.is_new_fork_of_removed(&lower.header.log, lower.header.seq) =>
+            {
+                Err(ControlError::Restricted)
+            }
             Op::Fork { lower, upper } => ForkProof::new((**lower).clone(), (**upper).clone())
                 .map(drop)
                 .map_err(|_| ControlError::Malformed("the two headers prove no fork")),

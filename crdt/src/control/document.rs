@@ -128,6 +128,17 @@ impl DocumentHistory {
         self.choices.last().map_or(now, |(order, ..)| now.max(Timestamp(order.0.saturating_add(1))))
     }
 
+    /// Returns the member that has dated a choice at the end of time, if no later order is left. No clock does that.
+    pub fn pinned_by(&self) -> Option<NodeId> {
+        let (last, ..) = self.choices.last()?;
+        if last.0 < i64::MAX {
+            return None;
+        }
+        // Others may have used up the last few nanoseconds by overriding it.
+        let first = self.choices.iter().find(|(order, ..)| *order >= last.plus_millis(-1_000));
+        first.map(|(_, _, authorship, _)| authorship.by)
+    }
+
     fn add_change(&mut self, position: RecordPosition, authorship: Authorship, change: &Change) {
         let (hash, content) = match change.bytes.strip_prefix(PLACEHOLDER).and_then(|hash| hash.try_into().ok()) {
             Some(hash) => (Hash(hash), Content::InLog(position)),

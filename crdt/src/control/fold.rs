@@ -377,6 +377,12 @@ impl Control {
         self.forks.get(log).is_some_and(|proof| proof.seq() <= seq)
     }
 
+    /// Whether a fork at `seq` would newly void what a removed member granted. Whoever has kept that key can make such
+    /// a proof at any time, so only full members may bring it in.
+    pub fn is_new_fork_of_removed(&self, log: &LogId, seq: u64) -> bool {
+        self.rights().removals.contains_key(&log.node) && !self.is_forked(log, seq)
+    }
+
     /// Returns the fork proofs of current and former members, by log.
     pub fn forks(&self) -> impl Iterator<Item = &ForkProof> {
         let members = &self.rights().members;

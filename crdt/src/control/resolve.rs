@@ -28,9 +28,8 @@
 //! # Limits
 //!
 //! A member can remove everyone, with positions so low that the members they admitted lose their admissions too.
-//! Whoever holds a key, even a removed one, can fork one of its old logs at a low seq and void that log's grants, most
-//! seriously the founder's admissions. Two defences are not implemented: multi-member checkpoints below which a fork
-//! voids nothing, and an offline recovery key.
+//! A fork at a low seq voids that log's grants, even after its author's removal. The fold must agree with that of earlier
+//! releases, so nodes instead refuse such a proof from restricted members ([`Control::is_new_fork_of_removed`]).
 
 use std::collections::{BTreeMap, BTreeSet};
 

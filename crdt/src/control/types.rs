@@ -49,6 +49,11 @@ pub struct Scope {
 }
 
 impl Scope {
+    /// Whether it was granted by a release in which classes did not limit writing, and every reader had the audit log.
+    pub fn is_of_earlier_release(&self) -> bool {
+        self.writable.is_none()
+    }
+
     /// Returns the classes that may actually be queried. A filter is written for log events; other classes have
     /// different fields, so a filter such as `NOT team:red` would pass all of their events. With a filter, other
     /// classes are therefore visible only if listed explicitly.

@@ -384,3 +384,33 @@ fn a_second_writer_of_our_own_log_is_a_cloned_node() {
         "#]],
     );
 }
+
+/// Plays `steps` after `c` was removed and has signed a second block `c1/1`. `admission` gives `d` its role.
+fn after_removal(admission: &str, steps: &str) -> String {
+    let script = format!(
+        "make c 3 logs
+         fork c 1 c1
+         record a {admission} d
+         record a remove c 3
+         record d fork c/1 c1/1
+         restart c 3
+         {steps}"
+    );
+    super::peers::play(crate::Config::default(), &script)
+}
+
+#[test]
+fn a_removed_key_voids_nothing_through_a_restricted_member() {
+    let [b, d] = [b'b', b'd'];
+    let takes_proof = |admission, sender| {
+        after_removal(admission, &format!("announce 1 d/0 by {sender}\nchecked 1")).contains("store 1")
+    };
+    assert!(takes_proof("admit", d));
+    assert!(!takes_proof("restricted", d));
+    assert!(takes_proof("restricted", b), "full members must converge");
+
+    let compares =
+        |admission| after_removal(admission, &format!("announce 1 c1/1 by {d}\nchecked 1")).contains("look up c/1");
+    assert!(compares("admit"));
+    assert!(!compares("restricted"));
+}

@@ -165,6 +165,13 @@ impl Stage {
                 };
                 admit(letter, words[2..].iter().map(adopt).collect())
             }
+            "restricted" => Op::Admit {
+                node: node(letter),
+                name: letter.to_string(),
+                profile: vigil_crdt::control::Profile::Full,
+                adopted: Vec::new(),
+                restricted: true,
+            },
             "remove" => {
                 let blocks = words[2].parse().expect("a number");
                 let positions = vec![(self.authors[words[1]].chain.log(), blocks)];

@@ -20,7 +20,7 @@
 //!    the one with the latest clock time. A node that knows less sends nothing.
 //! 4. **Expiry.** An episode is dropped from memory 30 days after its last evidence, an action 30 days after its time,
 //!    and a silence with its ends 366 days after its creation. Beyond 20,000 incidents, 200,000 actions or 10,000
-//!    silences, the oldest are dropped. The logs keep everything.
+//!    silences, the oldest are dropped; actions only from the member that has the most. The logs keep everything.
 //!
 //! A new action is timed after all actions known to its author, up to 20 minutes ahead of its clock, so a slow clock
 //! cannot undo a decision.
@@ -29,6 +29,7 @@ mod case;
 mod decided;
 mod names;
 mod sent;
+mod shares;
 mod sites;
 mod view;
 
@@ -46,6 +47,7 @@ pub use sites::SiteIncidents;
 pub use view::{Incident, IncidentTimeouts, State, TimelineEntry};
 
 use self::names::NameIndex;
+use self::shares::Shares;
 use self::sites::SiteDecisions;
 use crate::action::{ActionKey, ActionKind, Decision, Failure, NoticeRecord, Recorded};
 use crate::notice::Status;
@@ -61,6 +63,7 @@ pub struct Incidents {
     oldest: BTreeSet<(Timestamp, IncidentId)>,
     names: NameIndex,
     actions: BTreeMap<ActionKey, Arc<Recorded>>,
+    shares: Shares,
     by_incident: BTreeMap<IncidentId, BTreeSet<ActionKey>>,
     /// The sent notifications of each thread, by their number in it. A record does not name all incidents of its thread.
     by_thread: BTreeMap<NoticeId, BTreeSet<(u32, ActionKey)>>,
@@ -143,9 +146,12 @@ impl Incidents {
         if let ActionKind::Sent(sent) = &recorded.action.kind {
             self.by_thread.entry(sent.thread).or_default().insert((sent.repeat, place));
         }
+        self.shares.add(&recorded);
         self.actions.insert(place, Arc::new(recorded));
-        if self.actions.len() > ACTIONS_MAX {
-            self.drop_first_action();
+        if self.actions.len() > ACTIONS_MAX
+            && let Some(displaced) = self.shares.next_to_drop()
+        {
+            self.drop_action(displaced);
         }
     }
 
@@ -200,6 +206,7 @@ impl Incidents {
 
     fn drop_action(&mut self, place: ActionKey) {
         let Some(recorded) = self.actions.remove(&place) else { return };
+        self.shares.remove(&recorded);
         for incident in recorded.action.incidents() {
             remove_from(&mut self.by_incident, &incident, &place);
         }
@@ -216,6 +223,14 @@ impl Incidents {
     /// Whether incidents or actions are being dropped before they expire.
     pub fn is_full(&self) -> bool {
         self.cases.len() >= INCIDENTS_MAX || self.actions.len() >= ACTIONS_MAX
+    }
+
+    /// Returns the member whose actions are being dropped before they expire.
+    pub fn flooding_member(&self) -> Option<NodeId> {
+        if self.actions.len() < ACTIONS_MAX {
+            return None;
+        }
+        self.shares.next_to_drop().map(|(_, record)| record.log.node)
     }
 
     /// Whether it holds exactly this case.

@@ -212,3 +212,25 @@ fn an_action_of_a_slow_clock_still_comes_after_what_was_seen() {
     incidents.act(recorded(1, 2, far));
     assert_eq!(incidents.stamp(after(200)), after(200), "a clock that runs hours ahead has no effect");
 }
+
+#[test]
+fn a_flood_of_actions_displaces_only_its_own_in_any_order() {
+    let known = case("rule", "web1", START, after(10));
+    let id = known.episode.id;
+    let other = case("rule", "web2", START, after(10)).episode.id;
+    let action = |at, by: &str, kind| Action { at: after(at), by: by.to_owned(), note: String::new(), kind };
+    let mut actions = vec![recorded(1, 0, action(20, "ana", ActionKind::Incident(id, Decision::Acknowledge(None))))];
+    let flood = 0..vigil_respond::limits::ACTIONS_MAX as u64 + 5;
+    actions.extend(flood.map(|seq| recorded(2, seq, action(30, "bot", ActionKind::Incident(other, Decision::Note)))));
+    let fold = |actions: &[Recorded]| {
+        let mut incidents = Incidents::default();
+        incidents.see(known.clone());
+        actions.iter().for_each(|action| incidents.act(action.clone()));
+        incidents
+    };
+    let incidents = fold(&actions);
+    assert_eq!(incidents.incident(&id, &TERMS, after(40)).expect("it is known").state.name(), "acknowledged");
+    assert_eq!(incidents.flooding_member(), Some(crate::support::node(2)));
+    actions.reverse();
+    assert!(fold(&actions) == incidents);
+}

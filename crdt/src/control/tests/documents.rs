@@ -98,3 +98,14 @@ fn many_changes_take_as_many_records_as_they_need() {
     assert!(write(&record(changes(vec![change("a", &vec![0; DOCUMENT_BYTES_MAX + 1])])), &mut Records::new()).is_err());
     assert!(write(&record(changes(vec![change("a b", &[])])), &mut Records::new()).is_err());
 }
+
+#[test]
+fn only_a_choice_at_the_end_of_time_pins_a_document() {
+    let pinned_by = |order: i64| {
+        let off = activate(order, vec![choice("r", None)]);
+        let on = activate(order + 1, vec![choice("r", Some(1))]);
+        history(&[(0, admit(1)), (1, off), (0, on)]).documents().of_kind("rule")["r"].pinned_by()
+    };
+    assert_eq!(pinned_by(i64::MAX / 2), None);
+    assert_eq!(pinned_by(i64::MAX - 1), Some(key(1)));
+}

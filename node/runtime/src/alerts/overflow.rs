@@ -20,6 +20,8 @@ pub(crate) struct Overflow {
     pub(crate) findings: u64,
     /// There are so many recent incidents that each new one displaces one that may still be open.
     pub(crate) displaces_incidents: bool,
+    /// The name of the member whose actions on incidents are too many to keep.
+    pub(crate) flooding_member: Option<String>,
 }
 
 /// Memory held by detection.
@@ -41,7 +43,7 @@ impl OverflowTracker {
 
     /// Returns the warnings for the node status.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let Overflow { rules, findings, displaces_incidents, .. } = self.0.lock().clone();
+        let Overflow { rules, findings, displaces_incidents, flooding_member, .. } = self.0.lock().clone();
         let of_rules = (!rules.is_empty()).then(|| {
             let rules = rules.join(", ");
             format!("too many groups to watch them all: {rules}; group by fewer values, or choose a shorter window")
@@ -54,7 +56,13 @@ impl OverflowTracker {
                 "more than {INCIDENTS_MAX} recent incidents: the oldest are dropped, even open ones; narrow the rules"
             )
         });
-        of_rules.into_iter().chain(of_findings).chain(of_incidents).collect()
+        let of_actions = flooding_member.map(|name| {
+            format!(
+                "{name} has recorded too many notifications or decisions: its oldest are dropped, which can repeat a \
+                 notification or reopen an incident; look for the cause on that member"
+            )
+        });
+        of_rules.into_iter().chain(of_findings).chain(of_incidents).chain(of_actions).collect()
     }
 
     /// Adds the current values to a scrape.

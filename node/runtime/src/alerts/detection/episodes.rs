@@ -95,7 +95,7 @@ impl EpisodeBuilder {
         let rules = self.windows.impaired().map(str::to_owned).collect();
         let held = Held { window_bytes: self.windows.bytes(), findings: self.correlator.held(), incidents: 0 };
         let full = self.windows.overflowing().count();
-        Overflow { held, full, rules, findings: self.correlator.lost(), displaces_incidents: false }
+        Overflow { held, full, rules, findings: self.correlator.lost(), ..Overflow::default() }
     }
 
     /// Adds a finding, unless its event was erased.

@@ -354,6 +354,7 @@ impl Responder {
         let quiet_before = now.plus_millis(-self.notifier.settings().resolve_after);
         overflow.displaces_incidents =
             incidents.cases().len() >= INCIDENTS_MAX && incidents.cases().all(|case| case.episode.to > quiet_before);
+        overflow.flooding_member = incidents.flooding_member().map(|node| self.context.members.name(&node));
         self.context.state.overflow.note(overflow);
     }
 

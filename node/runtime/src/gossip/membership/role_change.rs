@@ -6,7 +6,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_crdt::LogHead;
-use vigil_crdt::control::MemberRole;
+use vigil_crdt::control::{Control, MemberRole, Profile};
 use vigil_model::{Class, LogId, NodeId};
 
 use super::service::Membership;
@@ -94,12 +94,24 @@ impl Membership {
 
     pub(super) fn role_warnings(&self) -> Vec<String> {
         let control = self.members.snapshot();
-        if !control.has_roles() {
-            return Vec::new();
-        }
         let mut warnings = Vec::new();
+        // With a shared secret, nobody has chosen their role in an invitation.
+        if self.endpoint.has_full_join_secret() {
+            warnings.extend(full_edges_warning(&control));
+        }
+        if !control.has_roles() {
+            return warnings;
+        }
         if control.is_restricted(&self.members.me()) && self.endpoint.has_full_join_secret() {
             warnings.push(HOLDS_JOIN_SECRET.to_owned());
+        }
+        let reporters = self.shared.machine.lock().refused_fork_reporters.clone();
+        for name in reporters.iter().map(|node| self.members.name(node)) {
+            warnings.push(format!(
+                "{name} alone reports a fork that would void a removed member's grants, so the rest of its log is \
+                 refused; if that member was cloned, restart {name} and export its missing events by a query there, and \
+                 otherwise remove it"
+            ));
         }
         for node in self.rows.outdated_members() {
             let name = self.members.name(&node);
@@ -118,6 +130,17 @@ impl Membership {
         }
         warnings
     }
+}
+
+fn full_edges_warning(control: &Control) -> Option<String> {
+    let full = control.full_members().filter_map(|node| control.member(node));
+    let edges: Vec<_> = full.filter(|member| member.profile == Profile::Edge).collect();
+    Some(format!(
+        "edge nodes are full members ({} in all, such as {}), so root on their machines controls the cluster; run \
+         `vigil peers role NAME restricted`, and admit them by `join.restricted_secret_file` (Helm: edge.existingSecret)",
+        edges.len(),
+        edges.first()?.name
+    ))
 }
 
 /// When this process first saw each member's present number of ignored changes. The member's own clock could hide them.

@@ -370,6 +370,9 @@ impl JoinEndpoint {
         let op = Op::Admit { node: peer, name: free_name.clone(), profile, adopted, restricted };
         self.admin.change(op).await?;
         self.pending.lock().remove(&peer);
+        if profile == Profile::Edge && !restricted && invite.is_some_and(|it| self.shared_ticket(&it).is_some()) {
+            tracing::warn!(name = %free_name, "the shared secret has made an edge node a full member; see `vigil status`");
+        }
         self.report_admission(&peer, &name, &free_name, invite).await;
         Ok(self.admitted(&peer))
     }

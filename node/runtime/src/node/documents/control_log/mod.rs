@@ -103,15 +103,28 @@ impl ControlLog {
     pub(crate) async fn choose(&self, kind: &Kind, mut choices: Vec<Choice>) -> Result<(), ClusterFailure> {
         let now = clock::now();
         let documents = self.members.snapshot().documents().of_kind(kind.singular);
-        let known = choices.iter().filter_map(|choice| documents.get(&choice.document));
-        let order = known.map(|written| written.next_order(now)).max().unwrap_or(now);
         choices.retain(|choice| {
             let last = documents.get(&choice.document).and_then(|written| written.choices().next_back());
             last.and_then(|(_, version)| version) != choice.version
         });
-        let Some(last) = choices.last() else { return Ok(()) };
+        // Each document keeps its own order, so that a date in the future does not spread to the others.
+        let mut by_order: BTreeMap<_, Vec<Choice>> = BTreeMap::new();
+        for choice in choices {
+            let document = &choice.document;
+            let written = documents.get(document);
+            if let Some(member) = written.and_then(|written| written.pinned_by()) {
+                let name = self.members.name(&member);
+                let message = format!("{name} has dated the state of `{document}` so late that nothing can follow it");
+                let hint =
+                    "treat that member as compromised; a copy under another id can be enabled, and a rule silenced";
+                return Err(fail(FailureKind::Conflict, "pinned", &message, hint));
+            }
+            by_order.entry(written.map_or(now, |written| written.next_order(now))).or_default().push(choice);
+        }
+        let Some(last) = by_order.values().flatten().next_back() else { return Ok(()) };
         let before = documents.get(&last.document).map_or(0, |written| written.choices().count());
-        let records = Op::activate(kind.singular, order, &choices);
+        let records =
+            by_order.iter().flat_map(|(order, choices)| Op::activate(kind.singular, *order, choices)).collect();
         self.append(kind.singular, records, &last.document, |written| written.choices().count() > before).await
     }
 
