@@ -38,8 +38,12 @@ impl Row {
     /// these reserved names are omitted. Returns `None` if `permission` denies the event; callers must then behave as
     /// if it did not exist.
     pub fn event(id: EventId, record: &Record<'_>, permission: &Permission) -> Option<Row> {
-        let row = || Row { columns: event_columns(id, record, &mut |name| name.into()) };
-        permission.admits(id.class, record).then(row)
+        if !permission.admits(id.class, record) {
+            return None;
+        }
+        let mut row = Row { columns: event_columns(id, record, &mut |name| name.into()) };
+        permission.hidden_fields(id.class).for_each(|field| row.remove(field));
+        Some(row)
     }
 
     /// Creates a row from columns whose names are known to be unique.

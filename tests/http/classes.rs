@@ -125,14 +125,36 @@ fn rows_that_a_workflow_has_copied_need_the_class_of_their_originals() {
     let auditor = token(&node, &admin, "reader", "audit");
     let seen = json!(node.rows(&auditor, "audit", "*")).to_string();
     assert!(seen.contains("workflow.run.start") && !seen.contains(LOG_WORD), "{seen}");
-    assert!(node.get(&admin, "/v1/tokens", &[]).text.contains("does not see the audit events of response actions"));
+    let trail = "event.action:=workflow.run.detail";
+    assert!(!node.rows(&auditor, "audit", trail).is_empty(), "only the field is hidden");
+    for probe in [
+        LOG_WORD,
+        "payroll OR nothing",
+        "workflow.detail:payroll",
+        "workflow.detail:*",
+        "workflow.detail:eq_field(workflow.detail)",
+        "* | where payroll",
+        "workflow.run:in(payroll | fields workflow.run)",
+        "* | stats count() if (workflow.detail:payroll) as n | where n:>0",
+        "* | stats count(workflow.detail) as n | where n:>0",
+        "* | copy workflow.detail as d | where d:payroll",
+        "* | pack_json as d | where d:payroll",
+        "* | top 9 by (workflow.detail) | where payroll",
+        "* | field_values workflow.detail | where payroll",
+        "event.action:=workflow.run.start | stream_context after 50 | where payroll",
+    ] {
+        let finds = [&admin, &auditor].map(|secret| !node.rows(secret, "audit", probe).is_empty());
+        assert_eq!(finds, [true, false], "{probe}");
+    }
 
     let copies = node.rows(&token(&node, &admin, "reader", "audit,logs,findings"), "audit", "workflow.detail:*");
     let copy = copies.iter().find(|row| row.to_string().contains(LOG_WORD)).expect("a reader of logs sees it");
     let id = copy["_id"].as_str().expect("an id");
-    for path in [format!("/v1/events/{id}"), format!("/v1/events/{id}/context"), format!("/v1/audit/proof/{id}")] {
-        expect(404, &node.get(&auditor, &path, &[]));
+    for path in [format!("/v1/events/{id}"), format!("/v1/events/{id}/context")] {
+        let answer = node.get(&auditor, &path, &[]);
+        assert!(answer.status == 200 && !answer.text.contains(LOG_WORD), "{}", answer.text);
     }
+    expect(404, &node.get(&auditor, &format!("/v1/audit/proof/{id}"), &[]));
 }
 
 #[test]
@@ -158,6 +180,15 @@ fn an_operator_cannot_make_the_node_read_other_classes() {
     expect(403, &activate(&node, &editor, "/v1/rules/peek", &rule));
     expect(403, &activate(&node, &editor, "/v1/documents/rules/peek", &rule));
     expect(200, &activate(&node, &editor, "/v1/rules/sigma", "id: sigma\ndetection: {s: {a: 1}, condition: s}\n"));
+
+    let stored = activate(&node, &admin, "/v1/rules/peek", &rule).json();
+    let version = json!({"version": stored["stored"][0]["version"]}).to_string();
+    expect(200, &node.post(&editor, "/v1/switch/rules", r#"{"disable":["peek","sigma"]}"#));
+    for path in ["/v1/rules/peek/enable", "/v1/documents/rules/peek/activate", "/v1/documents/rules/peek/rollback"] {
+        expect(403, &node.post(&editor, path, &version));
+    }
+    expect(403, &node.post(&editor, "/v1/switch/rules", r#"{"enable":["sigma","peek"]}"#));
+    expect(200, &node.post(&editor, "/v1/rules/sigma/enable", "{}"));
 }
 
 #[test]
@@ -178,6 +209,9 @@ fn a_token_writes_only_the_classes_that_were_named() {
     let writers = [&of_logs, &of_metrics, &of_traces, &only_filtered];
     assert_eq!(writers.map(|secret| send_sample(&node, secret).status), [403, 200, 403, 200]);
     assert_eq!(writers.map(|secret| send_span(&node, secret).status), [403, 403, 200, 200]);
+    let listed = node.get(&admin, "/v1/tokens", &[]).json();
+    assert_eq!(listed["tokens"][1]["writable"], json!(["logs"]));
+    assert_eq!(listed["tokens"][4]["writable"], json!(["logs", "metrics", "traces"]));
 }
 
 #[test]

@@ -45,7 +45,9 @@ impl Access {
     /// Like [`Access::is_limited`], but lacking only the audit log does not count. This decides about what every plain
     /// reader may see, such as rules and schedules.
     pub fn is_scoped(&self) -> bool {
-        self.is_limited() && !self.sees_all_of(READER_CLASSES)
+        // In an earlier release, leaving out `audit` also took the documents away. An upgrade must not give them back.
+        let is_plain_reader = self.sees_all_of(READER_CLASSES) && !self.scope.is_of_earlier_release();
+        self.is_limited() && !is_plain_reader
     }
 
     /// Returns whether the caller may see incidents, and what was copied from them. They expose values of any log event.

@@ -23,4 +23,12 @@ pub struct SecurityStatus {
     pub runs_as_root: bool,
     /// Whether `storage.encryption.key_file` is set.
     pub encrypted: bool,
+    /// The setting `fleet.enabled`.
+    pub accepts_fleet_settings: bool,
+    /// The plugins, which run as the node's user.
+    pub plugins: Vec<String>,
+    /// The sources that do not scrub.
+    pub unscrubbed_sources: Vec<String>,
+    /// The names in `alerts.secrets` that may be sent to any path of a host.
+    pub secrets_without_path: Vec<String>,
 }

@@ -52,6 +52,9 @@ pub struct TokenStatus {
     pub role: RoleName,
     /// Classes that it may query.
     pub classes: Vec<String>,
+    /// Classes that it may write. Earlier releases do not say.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    pub writable: Option<Vec<String>>,
     /// Filter applied to each of its queries.
     pub filter: String,
     /// Whether the filter also limits the events that the token may write.
@@ -70,6 +73,14 @@ pub struct TokenStatus {
     /// The secret. Only present in the response to its creation.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub secret: Option<String>,
+}
+
+impl TokenStatus {
+    /// Returns the names of the classes that a token may write.
+    pub fn writable_by(role: Role, scope: &Scope) -> Vec<String> {
+        let classes = if role == Role::Reader { ClassSet::NONE } else { scope.writable.unwrap_or(INGESTED_CLASSES) };
+        classes.iter().map(|class| class.name().to_owned()).collect()
+    }
 }
 
 open_enum! {
@@ -210,14 +221,7 @@ pub(crate) fn reading_warning(scope: &Scope, now: Timestamp) -> Option<String> {
         let what = "its filter says only what it must not see";
         format!("{what}, so it sees every event that lacks these fields; say what it may see, such as `team:=blue`")
     });
-    let sees_incidents =
-        scope.filter.is_empty() && scope.classes.has(Class::Logs) && scope.classes.has(Class::Findings);
-    let partial_audit = (scope.visible().has(Class::Audit) && !sees_incidents).then(|| {
-        let what =
-            "it does not see the audit events of response actions or the content of runs, which quote log events";
-        format!("{what}; those need `--class audit,logs,findings` and no filter")
-    });
-    joined([narrowed, excluding, partial_audit])
+    joined([narrowed, excluding])
 }
 
 fn joined(warnings: impl IntoIterator<Item = Option<String>>) -> Option<String> {

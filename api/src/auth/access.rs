@@ -5,17 +5,18 @@ use std::sync::Arc;
 
 use axum::extract::Request;
 use axum::http::Extensions;
-use vigil_backend::{Access, ClusterFailure, FailureKind};
+use vigil_backend::{Access, ClusterFailure, FailureKind, run_blocking};
 use vigil_crdt::control::{Role, Scope};
 use vigil_ingest::WriteFilter;
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::{FieldTest, Filter, ParseError, Permission};
 
+use crate::app::App;
 use crate::auth::session::USER_PREFIX;
 use crate::http::failure::{Failure, refusal};
 
 /// The fields in which audit events hold data of other classes: the labels and rows of a workflow's run, and the
-/// target, plan and output of an action.
+/// plan and output of an action. Its target stays, because that is what an auditor asks about.
 const FIELDS_WITH_COPIES: [&str; 2] = ["workflow.detail", "action.data"];
 
 /// The endpoints of a request's connection. [`crate::serve`] adds it to the extensions of every request.
@@ -50,7 +51,7 @@ pub(crate) fn permission(access: &Access, now: Timestamp) -> Result<Permission, 
     let mut permission = permission.map_err(|error| unreadable_scope(access, &error))?;
     if !access.sees_incidents() {
         for field in FIELDS_WITH_COPIES {
-            permission = permission.withholding(Class::Audit, Filter::field(field, FieldTest::Exists));
+            permission = permission.hiding(Class::Audit, field);
         }
     }
     if sees_hold_filters(access) {
@@ -120,11 +121,19 @@ pub(crate) fn sees_everything(access: &Access) -> Result<(), Failure> {
 }
 
 /// Fails if a text of rules would read series that the caller may not, whose values its alerts would then show.
-pub(crate) fn may_store_rules(access: &Access, text: &str) -> Result<(), Failure> {
-    match sees_everything(access) {
-        Err(failure) if vigil_detect::MetricFile::occurs_in(text) => Err(failure),
-        _ => Ok(()),
-    }
+pub(crate) async fn may_store_rules(access: &Access, texts: Vec<&str>) -> Result<(), Failure> {
+    let Err(failure) = sees_everything(access) else { return Ok(()) };
+    let texts: Vec<String> = texts.into_iter().map(str::to_owned).collect();
+    let reads_series = move || texts.iter().any(|text| vigil_detect::MetricFile::occurs_in(text));
+    if vigil_backend::run_blocking(reads_series).await? { Err(failure) } else { Ok(()) }
+}
+
+/// Fails if the caller could not have stored some version of this rule.
+pub(crate) async fn may_enable_rule(app: &App, access: &Access, id: &str) -> Result<(), Failure> {
+    let Err(denied) = sees_everything(access) else { return Ok(()) };
+    let versions = app.backend.detection().rule(id.to_owned()).await?.versions;
+    let reads_series = move || versions.iter().any(|version| vigil_detect::MetricFile::occurs_in(&version.text));
+    if run_blocking(reads_series).await? { Err(denied) } else { Ok(()) }
 }
 
 /// Fails if the caller sees less than a plain reader. Required for free text that may concern any event, such as the

@@ -74,7 +74,7 @@ async fn proof(State(app): State<Arc<App>>, Path(id): Path<String>, request: Req
     params.finish(&["blocks"])?;
     let act = AuditedAction::of("audit.prove", &request).with("audit.event", event.to_string());
     let missing = || Failure::EventMissing { id, behind: behind(&app) };
-    let proved = match app.backend.search().event(event, permission).await? {
+    let proved = match app.backend.search().event(event, permission.for_whole_events()).await? {
         Some(_) => app.backend.evidence().proof(event, blocks).await.map_err(Failure::Cluster),
         None => Ok(None),
     };

@@ -162,13 +162,19 @@ fn list(context: &Context, client: &Client) -> Result<Exit, Failure> {
 }
 
 fn table(tokens: &[TokenStatus], now: Timestamp) -> Table {
-    let mut table = Table::new(["NAME", "ROLE", "STATE", "EXPIRES IN", "LAST USED", "CLASSES", "FILTER", "ID"]);
+    let mut table =
+        Table::new(["NAME", "ROLE", "STATE", "EXPIRES IN", "LAST USED", "CLASSES", "FILTER", "ID", "WRITES"]);
     for token in tokens {
         let expires = token.expires.as_deref();
         let left = expires
             .map_or_else(|| "never".into(), |time| relative_time::until(time, now).unwrap_or_else(|| "-".into()));
         let used = token.last_used.as_deref().and_then(|time| relative_time::age(time, now));
         let paint = if token.state == TokenState::Good { Paint::Green } else { Paint::Dim };
+        let writes = match token.writable.as_deref() {
+            None => "?".to_owned(),
+            Some([]) => "-".to_owned(),
+            Some(classes) => classes.join(","),
+        };
         table.push(vec![
             Cell::text(&token.name).paint(Paint::Bold),
             Cell::text(token.role.as_str()),
@@ -178,6 +184,7 @@ fn table(tokens: &[TokenStatus], now: Timestamp) -> Table {
             Cell::text(&token.classes.join(",")),
             Cell::text(if token.filter.is_empty() { "-" } else { &token.filter }),
             Cell::text(&token.id).paint(Paint::Dim),
+            Cell::text(&writes),
         ]);
     }
     table
@@ -209,6 +216,7 @@ mod tests {
             name: "grafana".into(),
             role: "reader".into(),
             classes: vec!["logs".into(), "metrics".into()],
+            writable: Some(Vec::new()),
             filter: "service:shop".into(),
             expires: Some("2026-05-30T12:00:00Z".into()),
             last_used: Some("2026-03-01T11:59:00Z".into()),
@@ -219,6 +227,7 @@ mod tests {
         let old = TokenStatus {
             name: "me".into(),
             role: "admin".into(),
+            writable: Some(vec!["logs".into()]),
             state: "revoked".into(),
             secret: None,
             expires: None,
@@ -226,9 +235,9 @@ mod tests {
             ..good.clone()
         };
         expect![[r#"
-            NAME     ROLE    STATE    EXPIRES IN  LAST USED    CLASSES       FILTER        ID
-            grafana  reader  good     90 d 0 h    1 m 0 s ago  logs,metrics  service:shop  aeaq
-            me       admin   revoked  never       not here     logs,metrics  service:shop  aeaq
+            NAME     ROLE    STATE    EXPIRES IN  LAST USED    CLASSES       FILTER        ID    WRITES
+            grafana  reader  good     90 d 0 h    1 m 0 s ago  logs,metrics  service:shop  aeaq  -
+            me       admin   revoked  never       not here     logs,metrics  service:shop  aeaq  logs
         "#]]
         .assert_eq(&table(&[good, old], now).render(&OutputStyle::default()).0);
     }

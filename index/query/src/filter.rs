@@ -54,7 +54,7 @@ impl Filter {
         }
     }
 
-    fn into_and_parts(self) -> Vec<Filter> {
+    pub(crate) fn into_and_parts(self) -> Vec<Filter> {
         if let Filter::And(parts) = self { parts } else { vec![self] }
     }
 

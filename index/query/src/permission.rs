@@ -6,7 +6,7 @@
 use vigil_model::{Class, ClassSet, Record, RecordBuilder, Records, Timestamp};
 
 use crate::common::{Sites, parse_policy};
-use crate::{Filter, Matcher, ParseError, Pipe, Query};
+use crate::{Field, FieldTest, Filter, Matcher, ParseError, Pipe, Query};
 
 /// Defines which events a client may see.
 #[derive(Clone, Debug)]
@@ -20,6 +20,8 @@ pub struct Permission {
     span_matcher: Option<Box<Matcher>>,
     /// Records that stay hidden although `filter` admits them, by class.
     withheld: Vec<(Class, Filter)>,
+    /// Fields that the events of a class seem not to have.
+    hidden: Vec<(Class, &'static str)>,
 }
 
 /// A query restricted to the events that a permission admits.
@@ -52,6 +54,7 @@ impl Permission {
             matcher: Matcher::new(&Filter::All),
             span_matcher: None,
             withheld: Vec::new(),
+            hidden: Vec::new(),
         }
     }
 
@@ -102,6 +105,27 @@ impl Permission {
         self
     }
 
+    /// Shows the events of `class` without this field, so that it can be neither read nor searched.
+    #[must_use]
+    pub fn hiding(mut self, class: Class, field: &'static str) -> Permission {
+        self.hidden.push((class, field));
+        self
+    }
+
+    /// Withholds the events that have a hidden field, for uses that cannot leave it out, such as a proof.
+    #[must_use]
+    pub fn for_whole_events(mut self) -> Permission {
+        for (class, field) in std::mem::take(&mut self.hidden) {
+            self.withheld.push((class, Filter::field(field, FieldTest::Exists)));
+        }
+        self
+    }
+
+    /// Returns the fields that must be left out of an admitted event.
+    pub fn hidden_fields(&self, class: Class) -> impl Iterator<Item = &'static str> {
+        self.hidden.iter().filter(move |(of, _)| *of == class).map(|(_, field)| *field)
+    }
+
     fn withheld_of(&self, class: Class) -> impl Iterator<Item = &Filter> {
         self.withheld.iter().filter(move |(of, _)| *of == class).map(|(_, filter)| filter)
     }
@@ -137,6 +161,7 @@ impl Permission {
             return Err(Denied { class, classes: self.classes });
         }
         let name = format!("{class} {query:?} {:?}", self.text);
+        let query = without_fields(query, self.hidden_fields(class).map(str::to_owned).collect());
         let time = query.time.intersect(&self.filter.time_range());
         let scoped = query.filter.and(self.filter.clone());
         let filter = self.withheld_of(class).fold(scoped, |filter, withheld| filter.and(withheld.clone().negated()));
@@ -197,6 +222,32 @@ impl PermittedQuery {
     /// permission uses relative times.
     pub fn name(&self) -> &str {
         &self.name
+    }
+}
+
+/// Rewrites a query so that it deletes these fields before anything reads them. The result is an ordinary query, so
+/// members of any release can run it.
+fn without_fields(query: Query, hidden: Vec<String>) -> Query {
+    if hidden.is_empty() {
+        return query;
+    }
+    // The other conditions stay in the filter, where the index helps them.
+    let (deferred, direct): (Vec<Filter>, Vec<Filter>) =
+        query.filter.into_and_parts().into_iter().partition(|part| may_read(part, &hidden));
+    let mut pipes = vec![Pipe::Delete(hidden)];
+    pipes.extend(deferred.into_iter().reduce(Filter::and).map(Pipe::Where));
+    pipes.extend(query.pipes);
+    Query { time: query.time, filter: direct.into_iter().fold(Filter::All, Filter::and), pipes }
+}
+
+fn may_read(filter: &Filter, fields: &[String]) -> bool {
+    match filter {
+        Filter::All => false,
+        Filter::Not(inner) => may_read(inner, fields),
+        Filter::And(parts) | Filter::Or(parts) => parts.iter().any(|part| may_read(part, fields)),
+        Filter::Field { field: Field::Any, .. } => true,
+        Filter::Field { field: Field::Named(name), .. } => fields.contains(name),
+        Filter::Fields { left, right, .. } => fields.contains(left) || fields.contains(right),
     }
 }
 

@@ -71,6 +71,26 @@ fn doctor_judges_every_member_and_names_what_it_cannot_check() {
 }
 
 #[test]
+fn doctor_names_what_weakens_another_member() {
+    let lax = "pipeline: [scrub: off]
+plugins: {relay: {kind: transform, command: [cat]}}
+alerts:
+  secrets:
+    wide: {value: tulip-tulip, hosts: [hooks.test]}
+    narrow: {value: aster-aster, hosts: [hooks.test/ours]}";
+    let cluster = Cluster::with_settings(&[("hq", "fleet: {enabled: false}"), ("shop", lax)]);
+    let admin = first_token(&cluster.sites[0]);
+    let expected = [
+        "all events: relay on shop\n",
+        "their hosts: wide on shop\n",
+        "before scrubbing on shop\n",
+        "warning scrubbing",
+    ];
+    let has_all = |report: &String| expected.iter().all(|line| report.contains(line));
+    cluster.sites[0].wait_for("all are named", |_| doctor(&admin, &["--security"]).1, has_all);
+}
+
+#[test]
 fn an_upgraded_cluster_keeps_its_rights_and_doctor_names_them() {
     if !releases_are_available() {
         return;
@@ -81,11 +101,17 @@ fn an_upgraded_cluster_keeps_its_rights_and_doctor_names_them() {
     site.start();
     let admin = first_token(site);
     let writer = token(&admin, &json!({"name": "old", "role": "writer", "classes": ["metrics"]}));
+    let without_audit =
+        |name| json!({"name": name, "role": "reader", "classes": ["logs", "metrics", "traces", "findings"]});
+    let narrowed = token(&admin, &without_audit("narrowed"));
+    assert_eq!(status_of(&narrowed, "/v1/rules"), 403);
     site.stop();
     site.use_program(vigil_tests::vigil_bin());
     site.start();
 
     writer.ok("POST", "/v1/ingest", &json!({"message": "as before"}));
+    assert_eq!(status_of(&narrowed, "/v1/rules"), 403);
+    assert_eq!(status_of(&token(&admin, &without_audit("new")), "/v1/rules"), 200);
     assert!(!token(&admin, &json!({"name": "eyes", "role": "reader"})).rows("audit").is_empty());
     let (_, report) = doctor(&admin, &[]);
     assert!(report.contains("`old`: it was created by an earlier release, so it can also write logs"), "{report}");

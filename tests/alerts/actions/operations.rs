@@ -125,7 +125,7 @@ fn a_plan_names_the_ports_of_sources_and_an_erasure_says_that_it_names_people() 
     let secret = run("token create auditor --role reader --class audit --token-file token").ends(0, "");
     std::fs::write("/run/auditor", secret).expect("written");
     run("query * --class audit --json --token-file token").ends(0, "action.data");
-    let audited = run("query * --class audit --json --token-file auditor").ends(0, "token.create");
+    let audited = run("query * --class audit --json --token-file auditor").ends(0, "action.request");
     assert!(!audited.contains("action.data"), "plans are not for those who see no logs: {audited}");
     run("user invite ana --role reader --token-file token").ends(0, "");
     run("user erase ana --yes --token-file token").ends(0, "stays in the plans of actions");

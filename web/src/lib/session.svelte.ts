@@ -20,13 +20,12 @@ const PERMISSIONS = {
   readIncidents: { roles: READERS, classes: ['logs', 'findings'] },
   readAudit: { roles: READERS, classes: ['?audit'] },
   readActions: { roles: READERS, classes: ALL_EVENTS },
-  readAll: { roles: READERS, classes: ['logs', 'findings', 'metrics', 'traces'] },
   operate: { roles: OPERATORS, classes: [] },
   operateAll: { roles: OPERATORS, classes: ALL_EVENTS },
   admin: { roles: ['admin'], classes: [] },
 };
 
-export type Permission = keyof typeof PERMISSIONS;
+export type Permission = keyof typeof PERMISSIONS | 'readAll';
 
 /** `GET /v1/auth/state` */
 export type AuthState = Api.AuthState;
@@ -47,6 +46,7 @@ class Session {
   /** The node has no accounts or tokens yet, and lets this browser do everything. */
   readonly open = $derived(this.state?.anonymous_access ?? false);
   readonly needsSetup = $derived(this.state?.has_users === false);
+  readonly #readsDocuments = $derived(this.me?.reads_documents ?? false);
   // A string, so that a refresh that changes nothing does not rerun what depends on permissions.
   readonly #rights = $derived(
     (this.me?.grants ?? [])
@@ -59,8 +59,8 @@ class Session {
   );
 
   can(permission: Permission): boolean {
-    // Rules and other documents are open to either set of classes.
-    if (permission === 'readAll' && this.can('readActions')) return true;
+    // The classes alone do not tell, because clusters of earlier releases also demand `audit`.
+    if (permission === 'readAll') return this.open || this.#readsDocuments;
     const { roles, classes } = PERMISSIONS[permission];
     const has = (suffix: string) => roles.some((role) => this.#rights.includes(role + suffix));
     return this.open || (has('') && classes.every((name) => has(`:${name}`)));

@@ -78,6 +78,12 @@ impl Secrets {
         self.by_name.iter().map(|(name, declared)| (name.as_str(), declared.hosts.as_slice()))
     }
 
+    /// Returns the names of the secrets that may be sent to any path of a host.
+    pub fn without_path(&self) -> Vec<String> {
+        let is_whole_host = |entry: &String| Location::of_entry(entry).path.is_empty();
+        self.declared().filter(|(_, hosts)| hosts.iter().any(is_whole_host)).map(|(name, _)| name.to_owned()).collect()
+    }
+
     /// Removes all secrets from a text. A very short one would also hit the words and the syntax around it.
     pub fn hide(&self, text: &str) -> String {
         let mut parts: Vec<&str> = self.by_name.values().flat_map(|it| telling_parts(it.value.reveal())).collect();

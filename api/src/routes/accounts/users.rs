@@ -15,6 +15,7 @@ use super::{groups, session_of};
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
+use crate::auth::{access, session};
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
 use crate::http::routes::Routes;
@@ -98,6 +99,8 @@ struct Me {
     groups: Vec<String>,
     /// The user's own role and those of the groups.
     grants: Vec<GrantStatus>,
+    /// Whether those allow reading rules, schedules and other shared documents.
+    reads_documents: bool,
     /// How the user signed in.
     method: &'static str,
     /// Expiry time unless the session is renewed, RFC 3339.
@@ -118,6 +121,7 @@ async fn me(State(app): State<Arc<App>>, request: Request) -> Answer {
     let groups = directory.groups_of(&person, &session.groups);
     let grants = directory.grants(&person, &session.groups);
     let me = Me {
+        reads_documents: !session::access_for(&*app.backend, access::of(&request), Need::Read).is_scoped(),
         user: UserStatus::of(&person, &directory, now),
         groups: groups.iter().map(|group| group.settings.name.clone()).collect(),
         grants: grants.iter().map(|grant| GrantStatus::of(grant, now)).collect(),

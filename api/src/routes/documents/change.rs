@@ -127,8 +127,8 @@ impl Change {
         let credentials = Credentials::of(&*self.app.backend);
         edits.iter().try_for_each(|edit| credentials.refuse(&format!("{} {}", edit.id, edit.content)))?;
         if self.collection.kind.name == rules::KIND.name {
-            let mut texts = edits.iter().filter_map(|edit| edit.content.as_str());
-            texts.try_for_each(|text| access::may_store_rules(&self.caller, text))?;
+            let texts = edits.iter().filter_map(|edit| edit.content.as_str()).collect();
+            access::may_store_rules(&self.caller, texts).await?;
         }
         let first = edits.first().map(|edit| edit.id.clone()).unwrap_or_default();
         let mut losses = self.losses(&edits).await;
@@ -166,6 +166,12 @@ impl Change {
     async fn switch(mut self, id: String, switch: DocumentSwitch) -> Result<Response, Failure> {
         if let DocumentSwitch::Activate(Some(version)) | DocumentSwitch::RollBack(version) = &switch {
             self.audit = self.audit.map(|audit| audit.with("document.version", version));
+        }
+        if self.collection.kind.name == rules::KIND.name
+            && matches!(switch, DocumentSwitch::Activate(_) | DocumentSwitch::RollBack(_))
+            && let Err(failure) = access::may_enable_rule(&self.app, &self.caller, &id).await
+        {
+            return self.record(&id, false, Err(failure)).await;
         }
         let switched = self.service.switch(self.collection, id.clone(), switch).await;
         Ok(reply::json(StatusCode::OK, &self.record(&id, false, switched.map_err(Failure::Cluster)).await?))

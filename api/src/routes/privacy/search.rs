@@ -44,6 +44,8 @@ pub(super) struct SearchParams<'a> {
 impl Search {
     /// Parses a filter and its time range. Without classes, searches all that the caller may see except control.
     pub(super) fn read(app: &App, params: &SearchParams<'_>, permission: &Permission) -> Result<Search, Failure> {
+        // Reports and erasures use the permitted filter without pipes, which hiding a field would need.
+        let permission = &permission.clone().for_whole_events();
         let now = app.backend.now();
         let query = vigil_query::parse(params.filter, now).map_err(|error| fault(error, params.filter))?;
         let mut time = query.time;

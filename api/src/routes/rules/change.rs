@@ -117,7 +117,8 @@ async fn store(State(app): State<Arc<App>>, request: Request) -> Result<Response
     let wanted: RulesRequest = json_body::read_within(&app, request, RULES_REQUEST_BYTES_MAX).await?;
     let credentials = Credentials::of(&*app.backend);
     wanted.rules.iter().try_for_each(|rule| credentials.refuse(&rule.text))?;
-    wanted.rules.iter().try_for_each(|rule| access::may_store_rules(&caller, &rule.text))?;
+    let texts = wanted.rules.iter().map(|rule| rule.text.as_str()).collect();
+    access::may_store_rules(&caller, texts).await?;
     let activate = wanted.activate;
     let act = act.with("rule.count", wanted.rules.len().to_string()).with("rule.activate", activate.to_string());
     let stored = app.backend.detection().store_rules(wanted).await.map_err(Failure::Cluster);
@@ -142,7 +143,7 @@ async fn edit(State(app): State<Arc<App>>, Path(rule): Path<String>, request: Re
     let act = AuditedAction::of("rule.edit", &request).with("rule.id", &rule);
     let RuleEdit { text, base, activate } = json_body::read_within(&app, request, RULES_REQUEST_BYTES_MAX).await?;
     Credentials::of(&*app.backend).refuse(&text)?;
-    access::may_store_rules(&caller, &text)?;
+    access::may_store_rules(&caller, vec![&text]).await?;
     let act = act.with("rule.activate", activate.to_string());
     let found = vigil_detect::Heading::of(&text).id.unwrap_or_default();
     let stored = if found == rule {
@@ -173,17 +174,22 @@ fn wrong(code: &str, message: &str, hint: &str) -> ClusterFailure {
 
 /// `POST /v1/rules/{rule}/enable`
 async fn enable(State(app): State<Arc<App>>, Path(rule): Path<String>, request: Request) -> Result<Response, Failure> {
-    access::unlimited(access::of(&request))?;
+    let caller = access::of(&request).clone();
+    access::unlimited(&caller)?;
     let act = AuditedAction::of("rule.enable", &request);
     let RuleEnable { version } = json_body::read(&app, request).await?;
     let act = act.with("rule.id", &rule).with("rule.version", version.clone().unwrap_or_default());
+    if let Err(failure) = access::may_enable_rule(&app, &caller, &rule).await {
+        return act.end(&app, Err(failure)).await;
+    }
     let switched = app.backend.detection().switch_rule(rule, RuleSwitch::On(version)).await.map_err(Failure::Cluster);
     Ok(reply::json(StatusCode::OK, &act.end(&app, switched).await?))
 }
 
 /// `POST /v1/switch/rules`: responds with the rules that the request names.
 async fn switch_many(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    access::unlimited(access::of(&request))?;
+    let caller = access::of(&request).clone();
+    access::unlimited(&caller)?;
     let enabling = AuditedAction::of("rule.enable", &request);
     let disabling = AuditedAction::of("rule.disable", &request);
     let wanted: RulesSwitch = json_body::read_within(&app, request, RULES_REQUEST_BYTES_MAX).await?;
@@ -191,6 +197,11 @@ async fn switch_many(State(app): State<Arc<App>>, request: Request) -> Result<Re
     for id in wanted.enable.iter().chain(&wanted.disable) {
         if !named.insert(id) {
             return Err(Failure::Request(format!("the rule `{id}` is named twice")));
+        }
+    }
+    for id in &wanted.enable {
+        if let Err(failure) = access::may_enable_rule(&app, &caller, id).await {
+            return enabling.end(&app, Err(failure)).await;
         }
     }
     if let Err(failure) = app.backend.detection().switch_rules(wanted.clone()).await {

@@ -128,7 +128,8 @@ impl Feeds {
             None => {
                 let directory = self.store.directory();
                 let Some(maker) = directory.person(&self.owner).filter(|maker| maker.is_active()) else { return false };
-                !session::access_by(maker.id, directory.grants(maker, &feed.groups), Need::Read).is_scoped()
+                !session::access_by(&*app.backend, maker.id, directory.grants(maker, &feed.groups), Need::Read)
+                    .is_scoped()
             }
         }
     }

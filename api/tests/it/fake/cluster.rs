@@ -111,6 +111,7 @@ fn status(access: &Access) -> TokenStatus {
         name: access.name.clone(),
         role: access.role.into(),
         classes: access.scope.classes.iter().map(|class| class.name().to_owned()).collect(),
+        writable: None,
         filter: access.scope.filter.clone(),
         limits_writes: access.scope.limits_writes,
         created: NOW.to_string(),

@@ -173,6 +173,9 @@ impl Subsystem for Alerts {
         status.warnings.extend(self.escalation_warning());
         status.warnings.extend(self.context.state.assets.warnings(&self.context.state.alerting.routing().settings));
         status.add_problems(self.context.state.courier.problems(&self.context.state.alerting.routing().settings));
+        if let Some(security) = &mut status.security {
+            security.secrets_without_path = self.context.state.alerting.routing().secrets.without_path();
+        }
         let held = overflow.held();
         status.resources.window_bytes = held.window_bytes as u64;
         status.resources.window_bytes_limit = self.context.window_bytes as u64;

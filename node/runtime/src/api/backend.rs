@@ -113,6 +113,7 @@ impl Backend for LiveNode {
             index: self.index_progress.status(self.buffer.bytes()),
             ingest: self.ingest_status(),
             resources: crate::api::resources::measure(&self.settings, &*self.store, &stats, &self.shared),
+            security: Some(self.security_status()),
             ..Status::default()
         };
         status.add_problems(self.shared.workers.problems(Instant::now()));

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use crate::api::backend::LiveNode;
-use vigil_backend::{Backend, IngestStatus, ModeCode, SourceStatus, StorageStatus, SyncMode};
+use vigil_backend::{Backend, IngestStatus, ModeCode, SecurityStatus, SourceStatus, StorageStatus, SyncMode};
 use vigil_crdt::StoreStats;
 use vigil_model::Class;
 use vigil_node::Mode;
@@ -101,6 +101,16 @@ impl LiveNode {
             pending: machine.pending.records,
             pending_bytes: machine.pending_bytes,
             sources: self.source_status(),
+        }
+    }
+
+    pub(crate) fn security_status(&self) -> SecurityStatus {
+        let sources = self.shared.sources.read().clone();
+        let unscrubbed = sources.all().filter(|source| source.decoder_config.pipeline.scrubbers().next().is_none());
+        SecurityStatus {
+            plugins: self.shared.plugins.statuses().into_iter().map(|plugin| plugin.name).collect(),
+            unscrubbed_sources: unscrubbed.map(|source| source.spec.name.clone()).collect(),
+            ..self.access.security()
         }
     }
 }

@@ -117,3 +117,10 @@ export const builtins = new Map([
   ['builtin:flows', flows],
   ['builtin:vigil', vigil],
 ]);
+
+/** Returns a built-in dashboard, without the panels of the audit log for those who would only see refusals there. */
+export function builtinFor(id: string, readsAudit: boolean): Dashboard | undefined {
+  const dashboard = builtins.get(id);
+  if (!dashboard || readsAudit) return dashboard;
+  return { ...dashboard, panels: dashboard.panels.filter((panel) => panel.class !== 'audit') };
+}

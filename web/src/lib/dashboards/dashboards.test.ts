@@ -1,9 +1,9 @@
 // Unit tests of variable substitution, document validation and chart data.
 import { describe, expect, test } from 'vitest';
 import { finalStepOf, withValue } from './aggregation';
-import { builtins } from './builtin';
+import { builtinFor, builtins } from './builtin';
 import { areaPath, countAxis, linePaths, stack, unitAxis } from './scale';
-import { parseDashboard } from './schema';
+import { classesOf, parseDashboard } from './schema';
 import { sum, toTimeChart } from './series';
 import { formatValue, type Unit } from './units';
 import { expand } from './variables';
@@ -44,6 +44,12 @@ describe('variables', () => {
 });
 
 describe('documents', () => {
+  test('audit panels are built in only for those who may read the audit log', () => {
+    const classes = (readsAudit: boolean) => classesOf(builtinFor('builtin:vigil', readsAudit)?.panels ?? []);
+    expect(classes(true)).toEqual(['audit', 'findings', 'logs']);
+    expect(classes(false)).toEqual(['findings', 'logs']);
+  });
+
   test('built-in dashboards are valid', () => {
     for (const dashboard of builtins.values()) expect(parseDashboard(dashboard)).toEqual(dashboard);
   });

@@ -49,7 +49,8 @@ fn rights(client: &Client) -> Result<Vec<Finding>, Failure> {
     let plain_readers = names(|holder| {
         holder.grant.role == RoleName::Reader && holder.sees_all_of(&["audit", "findings", "logs", "metrics", "traces"])
     });
-    let fix = "unless they are auditors, give the role again with `--class logs,metrics,traces,findings`";
+    let fix = "unless they are auditors, give the role again with `--class logs,metrics,traces,findings`; in a \
+               cluster from an earlier release, a user then loses rules and schedules too";
     let warning = warning_about("audit log", "these readers can query it", &plain_readers, fix);
     findings.push(warning.unwrap_or_else(|| Finding::ok("audit log", "no plain reader can query it")));
     let mut auditors = names(|holder| holder.grant.role == RoleName::Reader && holder.has("audit"));

@@ -17,7 +17,7 @@ struct Requirement {
     fix: &'static str,
 }
 
-const OF_EVERY_NODE: [Requirement; 6] = [
+const OF_EVERY_NODE: [Requirement; 7] = [
     Requirement {
         check: "credentials",
         is_met: |node| node.requires_credentials,
@@ -28,11 +28,11 @@ const OF_EVERY_NODE: [Requirement; 6] = [
     },
     Requirement {
         check: "https",
-        is_met: |node| (node.tls || node.loopback) && !public_url(node).starts_with("http://"),
-        met: "TLS, or only loopback,",
+        is_met: |node| matches!(Transport::of(node), Transport::Protected | Transport::BehindProxy),
+        met: "TLS, a proxy with TLS, or only loopback,",
         unmet: "plain HTTP is offered",
         if_unmet: CheckOutcome::Failed,
-        fix: "set `tls_cert` and `tls_key`, or listen on loopback behind a proxy; use https in `web.public_url`",
+        fix: "set `tls_cert` and `tls_key`, or put a proxy with TLS in front; use https in `web.public_url`",
     },
     Requirement {
         check: "host name",
@@ -66,7 +66,76 @@ const OF_EVERY_NODE: [Requirement; 6] = [
         if_unmet: CheckOutcome::Warning,
         fix: "set `storage.encryption.key_file`",
     },
+    Requirement {
+        check: "fleet",
+        is_met: |node| !node.accepts_fleet_settings,
+        met: "fleet settings are refused",
+        unmet: "fleet settings can open ports, drop events and parse them before scrubbing",
+        if_unmet: CheckOutcome::Warning,
+        fix: "set `fleet.enabled: false` where the cluster's administrators must not change the inputs",
+    },
 ];
+
+/// Things in a member's settings that weaken it, and are reported by name.
+struct Risk {
+    check: &'static str,
+    names: fn(&SecurityStatus) -> &[String],
+    fault: &'static str,
+    fix: &'static str,
+}
+
+const RISKS: [Risk; 3] = [
+    Risk {
+        check: "plugins",
+        names: |node| &node.plugins,
+        fault: "these run as the node's user, who can read its key and all events",
+        fix: "unless you trust one as you trust Vigil, start its `command` with a sandbox such as `bwrap`",
+    },
+    Risk {
+        check: "scrubbing",
+        names: |node| &node.unscrubbed_sources,
+        fault: "these sources store secrets unmasked, where readers and their assistants can search them",
+        fix: "remove `scrub: off`, or leave these sources out in the filters of tokens and users",
+    },
+    Risk {
+        check: "secret hosts",
+        names: |node| &node.secrets_without_path,
+        fault: "a document can send these to any path of their hosts",
+        fix: "where a provider's customers share a host, add your own path to the secret's `hosts`",
+    },
+];
+
+impl Risk {
+    fn judge(&self, nodes: &[FleetNode]) -> Option<Finding> {
+        let mut found = Vec::new();
+        for node in nodes {
+            let names = node.security.as_ref().map(self.names).unwrap_or_default();
+            found.extend(names.iter().map(|name| format!("{name} on {}", node.name)));
+        }
+        warning_about(self.check, self.fault, &found, self.fix)
+    }
+}
+
+/// How requests reach a node.
+#[derive(PartialEq)]
+enum Transport {
+    /// By TLS, or from the same machine.
+    Protected,
+    /// By TLS as far as a proxy, such as an ingress, and by plain HTTP from there.
+    BehindProxy,
+    Plain,
+}
+
+impl Transport {
+    fn of(node: &SecurityStatus) -> Transport {
+        match public_url(node) {
+            url if url.starts_with("http://") => Transport::Plain,
+            _ if node.tls || node.loopback => Transport::Protected,
+            "" => Transport::Plain,
+            _ => Transport::BehindProxy,
+        }
+    }
+}
 
 /// A single node cannot be cut off.
 const OF_SEVERAL_NODES: Requirement = Requirement {
@@ -114,6 +183,10 @@ pub(super) fn check(client: &Client, status: Status) -> Vec<Finding> {
         }
     };
     let mut findings: Vec<Finding> = OF_EVERY_NODE.iter().filter_map(|requirement| requirement.judge(&nodes)).collect();
+    let proxied = names(&nodes, |node| node.security.as_ref().map(Transport::of) == Some(Transport::BehindProxy));
+    let fix = "let only the proxy and trusted senders reach the port, or set `tls_cert` and `tls_key` too";
+    findings.extend(warning_about("proxy", "these take plain HTTP from the network behind it", &proxied, fix));
+    findings.extend(RISKS.iter().filter_map(|risk| risk.judge(&nodes)));
     for name in names(&nodes, |node| node.security.is_none()) {
         let fix = "upgrade and connect it, and run this on a full member";
         findings.push(Finding::unchecked("member", format!("{name} has not told its settings"), fix));
@@ -156,4 +229,18 @@ fn clocks(peers: &[PeerStatus]) -> Finding {
 
 fn names(nodes: &[FleetNode], is_wanted: impl Fn(&FleetNode) -> bool) -> Vec<String> {
     nodes.iter().filter(|node| is_wanted(node)).map(|node| node.name.clone()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn plain_http_fails_unless_a_proxy_with_tls_is_in_front() {
+        let https = OF_EVERY_NODE.iter().find(|requirement| requirement.check == "https").expect("it is listed");
+        let passes = |url: Option<&str>| {
+            (https.is_met)(&SecurityStatus { public_url: url.map(Into::into), ..Default::default() })
+        };
+        assert_eq!([None, Some("http://logs.test"), Some("https://logs.test")].map(passes), [false, false, true]);
+    }
 }

@@ -19,7 +19,7 @@ pub(super) struct Rights {
     filter: String,
     /// Whether that includes the records of legal holds, which only administrators see.
     holds: bool,
-    /// Whether that includes the audit events with copies of log events. `None` for other topics, and if an earlier
+    /// Whether that includes the copies of log events in audit events. `None` for other topics, and if an earlier
     /// release created the subscription.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     copies: Option<bool>,

@@ -50,6 +50,11 @@ impl AccessService {
         }
     }
 
+    /// Returns what the settings and the credentials say about hardening.
+    pub(crate) fn security(&self) -> SecurityStatus {
+        SecurityStatus { requires_credentials: self.tokens.any(), ..self.security.clone() }
+    }
+
     /// Whether the node has been unable to check credentials for longer than `accounts.max_offline`.
     pub(crate) fn is_offline_too_long(&self) -> bool {
         self.offline_limit.as_ref().is_some_and(|limit| limit.is_exceeded())
@@ -65,6 +70,7 @@ fn security_of(settings: &Settings) -> SecurityStatus {
         max_offline_s: settings.max_offline.map(|limit| limit.as_secs()),
         runs_as_root: rustix::process::geteuid().is_root(),
         encrypted: settings.storage.keys.key.is_some(),
+        accepts_fleet_settings: settings.fleet.enabled,
         ..SecurityStatus::default()
     }
 }
@@ -82,7 +88,6 @@ impl Subsystem for AccessService {
 
     fn status(&self, status: &mut Status) {
         status.sessions = self.accounts.status();
-        status.security = Some(SecurityStatus { requires_credentials: self.tokens.any(), ..self.security.clone() });
         let leaks = self.leaks.load(Ordering::Relaxed);
         if leaks > 0 {
             status.warnings.push(leaked_secrets::warning(leaks));

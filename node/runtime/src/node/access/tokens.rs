@@ -80,6 +80,7 @@ impl Tokens {
             name: token.name.clone(),
             role: token.role.into(),
             classes: token.scope.visible().iter().map(|class| class.name().to_owned()).collect(),
+            writable: Some(TokenStatus::writable_by(token.role, &token.scope)),
             filter: token.scope.filter.clone(),
             limits_writes: token.scope.limits_writes,
             created: token.created.to_string(),
@@ -139,6 +140,6 @@ impl Tokens {
     pub(super) fn withholds_audit_log(&self) -> bool {
         let snapshot = self.members.snapshot();
         let first = snapshot.tokens().values().min_by_key(|token| (token.created, token.id));
-        first.is_none_or(|token| token.scope.writable.is_some())
+        first.is_none_or(|token| !token.scope.is_of_earlier_release())
     }
 }

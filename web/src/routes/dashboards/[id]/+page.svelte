@@ -1,12 +1,13 @@
 <!-- One dashboard, built in or stored. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { builtins } from '$lib/dashboards/builtin';
+  import { builtinFor } from '$lib/dashboards/builtin';
   import BuiltinDashboard from '$lib/dashboards/BuiltinDashboard.svelte';
   import StoredDashboard from '$lib/dashboards/StoredDashboard.svelte';
+  import { session } from '$lib/session.svelte';
 
   const id = $derived(page.params.id ?? '');
-  const builtin = $derived(builtins.get(id));
+  const builtin = $derived(builtinFor(id, session.can('readAudit')));
 </script>
 
 {#key id}

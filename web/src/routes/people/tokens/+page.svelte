@@ -56,7 +56,10 @@
         <Table label="API tokens" columns={COLUMNS} {rows} key={(token) => token.id}>
           {#snippet row(token)}
             <th scope="row">{token.name}</th>
-            <td><GrantSummary grant={token} /></td>
+            <td>
+              <GrantSummary grant={token} />
+              {#if token.writable?.length}<div class="muted">writes {token.writable.join(', ')}</div>{/if}
+            </td>
             <td><Time value={token.created} format="date" /></td>
             <td>
               {#if token.expires}<Time value={token.expires} format="date" />{:else}Never{/if}

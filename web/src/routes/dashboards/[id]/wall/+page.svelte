@@ -3,11 +3,12 @@
   import { page } from '$app/state';
   import { useToken } from '$lib/api/client';
   import { resource } from '$lib/api/resource.svelte';
-  import { builtins } from '$lib/dashboards/builtin';
+  import { builtinFor } from '$lib/dashboards/builtin';
   import { parseDashboard } from '$lib/dashboards/schema';
   import { listDashboards, loadDashboard } from '$lib/dashboards/store';
   import Viewer from '$lib/dashboards/Viewer.svelte';
   import { href } from '$lib/nav';
+  import { session } from '$lib/session.svelte';
   import { Empty, ErrorMessage, Page, toast } from '$lib/ui';
 
   const RELOAD_MS = 30_000;
@@ -23,7 +24,7 @@
   const stored = resource(
     async (signal) => {
       void token;
-      const builtin = builtins.get(id);
+      const builtin = builtinFor(id, token !== undefined || session.can('readAudit'));
       // A built-in dashboard needs no request, but a revoked link must be noticed.
       if (builtin) await listDashboards(signal);
       return builtin ?? parseDashboard((await loadDashboard(id, signal)).dashboard);

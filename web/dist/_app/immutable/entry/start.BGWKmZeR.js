@@ -1,1 +1,0 @@
-export{wr as load_css,Cr as start}from"../chunks/BCR0bcM5.js";

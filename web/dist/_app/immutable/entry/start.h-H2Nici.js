@@ -1,0 +1,1 @@
+export{wr as load_css,Cr as start}from"../chunks/DfRd7Gud.js";
