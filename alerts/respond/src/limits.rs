@@ -84,8 +84,12 @@ pub const RECIPIENTS_MAX: usize = 100;
 /// Labels, incidents and events that a notification lists; all are counted.
 pub const NOTICE_ITEMS_MAX: usize = 100;
 
-/// Evaluation steps of a template; each step also covers 64 bytes of output.
-pub const TEMPLATE_FUEL: u64 = 20_000;
+/// Evaluation steps of a template; each step also covers 64 bytes of output. Metering takes up to three in four.
+pub const TEMPLATE_FUEL: u64 = 80_000;
+/// Bytes of a value in a template, with every shared or repeated item written out.
+pub const TEMPLATE_VALUE_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// Levels of such a value.
+pub const TEMPLATE_VALUE_DEPTH_MAX: usize = 128;
 /// Bytes of a template.
 pub const TEMPLATE_BYTES_MAX: usize = 256 * 1024;
 /// Names, operators and opening brackets in one tag of a template.

@@ -8,7 +8,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use vigil_model::IncidentId;
 use vigil_respond::channel::text::{markdown, one_line, plain};
-use vigil_respond::template::{TemplateError, check, environment, variables};
+use vigil_respond::template::{TemplateError, check, contain_panic, environment, metered, variables};
 use vigil_respond::{Notice, Status};
 
 use crate::limits::{RENDERED_BYTES_MAX, VALUE_DEPTH_MAX};
@@ -172,7 +172,7 @@ impl Template {
             let mut room = RENDERED_BYTES_MAX;
             Ok(write!(output, "{MARK}{}{MARK}", to_json(value, 0, &mut room)?)?)
         });
-        environment.render_str(&self.0, context.variables())
+        contain_panic(|| environment.render_str(&metered(&self.0)?, context.variables()))
     }
 }
 
@@ -272,7 +272,7 @@ fn from_json(value: &Value) -> minijinja::Value {
     }
 }
 
-/// Converts a value within `room` bytes. The fuel does not bound it, since lists can share their items.
+/// Converts a value within `room` bytes.
 fn to_json(value: &minijinja::Value, depth: usize, room: &mut usize) -> Result<Value, minijinja::Error> {
     let bytes = 1 + value.as_str().map_or(0, str::len);
     if bytes > *room || depth > VALUE_DEPTH_MAX {

@@ -85,7 +85,7 @@ fn is_in_name(byte: &u8) -> bool {
 }
 
 /// Returns the length of the string whose quote begins `text`.
-fn string_length(text: &[u8]) -> usize {
+pub(super) fn string_length(text: &[u8]) -> usize {
     let mut at = 1;
     while at < text.len() && text[at] != text[0] {
         at += if text[at] == b'\\' { 2 } else { 1 };
@@ -96,7 +96,7 @@ fn string_length(text: &[u8]) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::template::environment;
+    use crate::template::{environment, metered};
 
     /// The start, the link and the end of each kind of chain.
     const CHAINS: [[&str; 3]; 13] = [
@@ -122,7 +122,7 @@ mod tests {
             let refused = (1..500).find(|length| check(&chain(*length)).is_err()).expect(link);
             assert!(refused > 40, "{link}");
             // An overflow would abort the test.
-            let _ = environment().render_str(&chain(refused - 1), ());
+            let _ = environment().render_str(&metered(&chain(refused - 1)).unwrap(), ());
         }
     }
 

@@ -3,14 +3,19 @@
 mod bounds;
 mod context;
 mod defaults;
+mod meter;
+mod rewrite;
+mod tokens;
 
 use std::fmt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use minijinja::Environment;
 use vigil_model::tree::Options;
 
 pub use self::bounds::Excess;
 pub use self::context::of as variables;
+pub use self::rewrite::metered;
 use crate::Notice;
 use crate::channel::text::{clip, one_line, plain};
 use crate::limits::{NOTICE_TEXT_CHARACTERS_MAX, NOTICE_TITLE_CHARACTERS_MAX, TEMPLATE_FUEL};
@@ -73,7 +78,7 @@ impl Templates {
 
     fn part(&self, part: &'static str, notice: &Notice) -> Part {
         let template = self.environment.as_ref().and_then(|environment| environment.get_template(part).ok());
-        let rendered = template.map(|template| template.render(context::of(notice)));
+        let rendered = template.map(|template| contain_panic(|| template.render(context::of(notice))));
         let usual = || if part == "title" { defaults::title(notice) } else { defaults::text(notice) };
         match rendered {
             Some(Ok(content)) if !content.trim().is_empty() || part == "text" => Part { content, failure: None },
@@ -93,14 +98,22 @@ fn failure(part: &str, why: &str) -> String {
     format!("(This is the default text: the template `{part}` of this receiver failed: {})", clip(&one_line(why), 300))
 }
 
-/// Creates an environment without file access and with a fuel limit.
+/// Creates an environment without file access and with a fuel limit, which holds only for a [`metered`] source.
 pub fn environment() -> Environment<'static> {
     let mut environment = Environment::new();
     environment.set_auto_escape_callback(|_| minijinja::AutoEscape::None);
     environment.set_fuel(Some(TEMPLATE_FUEL));
     // A namespace can be made to contain itself.
     environment.remove_global("namespace");
+    // It writes out all variables without metering.
+    environment.remove_global("debug");
+    meter::add_filters(&mut environment);
     environment
+}
+
+/// Turns a panic of the library, as for `loop.cycle()` without arguments, into an error of the template.
+pub fn contain_panic(render: impl FnOnce() -> Result<String, minijinja::Error>) -> Result<String, minijinja::Error> {
+    catch_unwind(AssertUnwindSafe(render)).unwrap_or_else(|_| Err(minijinja::ErrorKind::InvalidOperation.into()))
 }
 
 /// Why a template is refused.
@@ -117,8 +130,8 @@ pub enum TemplateError {
 /// Adds a template after checking that it parses, uses only known variables and renders a sample.
 fn add(environment: &mut Environment<'static>, part: &'static str, source: &str) -> Result<(), TemplateError> {
     check(source, &[])?;
-    environment.add_template_owned(part, source.to_owned())?;
-    environment.get_template(part)?.render(context::sample())?;
+    environment.add_template_owned(part, metered(source)?)?;
+    contain_panic(|| environment.get_template(part)?.render(context::sample()))?;
     Ok(())
 }
 
@@ -126,8 +139,9 @@ fn add(environment: &mut Environment<'static>, part: &'static str, source: &str)
 /// template may reach an [`environment`] without this.
 pub fn check(source: &str, others: &[&'static str]) -> Result<(), TemplateError> {
     bounds::check(source)?;
+    let source = metered(source)?;
     let environment = environment();
-    let template = environment.template_from_str(source)?;
+    let template = environment.template_from_str(&source)?;
     let known = [&context::NAMES, others].concat();
     let unknown = template.undeclared_variables(false).into_iter().filter(|name| !known.contains(&&**name));
     let Some(name) = unknown.filter(|name| name != "range" && name != "dict").min() else { return Ok(()) };
@@ -244,5 +258,12 @@ mod tests {
         assert!(!message.title.contains('\n'));
         assert!(message.title.chars().count() <= NOTICE_TITLE_CHARACTERS_MAX);
         assert!(message.text.chars().count() <= NOTICE_TEXT_CHARACTERS_MAX);
+    }
+
+    #[test]
+    fn a_panic_of_the_library_is_an_error_of_the_template() {
+        let (templates, faults) = read("text: '{% for a in [0] %}{{ loop.cycle() }}{% endfor %}'");
+        assert!(faults.contains("invalid operation"), "{faults}");
+        assert!(templates.render(&notice()).text.contains("default text"));
     }
 }
