@@ -8,9 +8,9 @@ use std::convert::Infallible;
 
 use regex_syntax::ast::{self, Ast, ClassPerl, ClassPerlKind, ClassSetBinaryOp, ClassSetItem, Flag, Flags};
 
-use crate::BadPattern;
 use crate::ast::pattern::{parsed, states};
 use crate::limits::{REGEX_BYTES_MAX, REQUEST_REGEX_COST_MAX, RULES_REGEX_COST_MAX};
+use crate::{BadPattern, Pattern};
 
 const BYTES_PER_STATE: usize = 170;
 /// The cost of the smallest expression.
@@ -101,6 +101,12 @@ pub fn charge_regex(text: &str) -> Result<usize, BadPattern> {
     Ok(if budget.full_caches > 0 { REGEX_BYTES_MAX } else { small_cache })
 }
 
+/// Compiles an expression only to validate it. A valid one is free, since the caller then pays for its anchored form.
+pub(crate) fn validate_alone(compile: impl FnOnce() -> Result<Pattern, BadPattern>) -> Result<Pattern, BadPattern> {
+    let before = IN_FORCE.get();
+    compile().inspect(|_| IN_FORCE.set(before))
+}
+
 fn syntax_cost(text: &str) -> usize {
     let of_length = text.len() / 2;
     if of_length > REQUEST_REGEX_COST_MAX {
@@ -184,7 +190,6 @@ impl ast::Visitor for Classes {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Pattern;
 
     #[test]
     fn costly_classes_are_refused_before_they_are_expanded() {
@@ -201,5 +206,19 @@ mod tests {
         assert!((40..60).contains(&fitting), "{fitting}");
         assert!(budget.cover(|| Pattern::built_in("a")).is_ok());
         assert!(Pattern::new("a").is_ok());
+    }
+
+    #[test]
+    fn an_anchored_expression_is_charged_once() {
+        let spent = |compile: fn(&str) -> bool| {
+            let mut budget = RegexBudget::of_request();
+            assert!(budget.cover(|| compile("a{500}")));
+            budget.spent
+        };
+        let plain = spent(|text| Pattern::new(text).is_ok());
+        let once = plain..plain + BASE_COST;
+        assert!(once.contains(&spent(|text| Pattern::whole(text).is_ok())));
+        assert!(once.contains(&spent(|text| crate::logql::Whole::new(text).is_ok())));
+        assert!(once.contains(&spent(|text| crate::logql::Whole::with_ascii_classes(text).is_ok())));
     }
 }

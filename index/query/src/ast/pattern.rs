@@ -6,6 +6,7 @@ use regex_syntax::hir::{Class, Hir, HirKind};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use crate::limits::{QUERY_DEPTH_MAX, REGEX_BYTES_MAX};
+use crate::regex_budget::validate_alone;
 use crate::{RegexBudget, charge_regex};
 
 /// A compiled regular expression. Matching takes linear time for any pattern.
@@ -51,7 +52,7 @@ impl Pattern {
 
     /// Compiles a pattern that is anchored at both ends.
     pub fn whole(text: &str) -> Result<Pattern, BadPattern> {
-        Pattern::new(text)?;
+        validate_alone(|| Pattern::new(text))?;
         // The pattern is valid on its own, so it cannot close the enclosing group. Only a `(?x)` comment can swallow
         // the closing parenthesis, and a line feed ends it.
         Pattern::new(&format!("^(?:{text})$"))

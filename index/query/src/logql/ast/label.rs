@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Conversion;
 use crate::BadPattern;
+use crate::regex_budget::validate_alone;
 use crate::wire::nested;
 use crate::{IpRange, Pattern};
 
@@ -40,13 +41,13 @@ impl Whole {
     /// Compiles the pattern.
     pub fn new(text: &str) -> Result<Whole, BadPattern> {
         // Compile it alone first, so that the wrapper cannot make `a)|(b` valid.
-        let alone = crate::logql::re2::compile(text)?;
+        let alone = validate_alone(|| crate::logql::re2::compile(text))?;
         Whole::anchoring(alone.text(), alone.text())
     }
 
     /// Like [`Whole::new`], but `\d`, `\s`, `\w` and `\b` know only ASCII, as in Prometheus.
     pub fn with_ascii_classes(text: &str) -> Result<Whole, BadPattern> {
-        let alone = crate::logql::re2::compile_with_ascii_classes(text)?;
+        let alone = validate_alone(|| crate::logql::re2::compile_with_ascii_classes(text))?;
         Whole::anchoring(text, alone.text())
     }
 

@@ -18,7 +18,8 @@ const HINT: &str = "write {{.label}}, {{.label | upper}} or {{if .label}}…{{en
 /// Parses a quoted template.
 pub(super) fn template(reader: &mut Reader<'_>) -> Result<Template> {
     let (text, span) = reader.quoted("a template")?;
-    let mut parser = Parser { reader, span, rest: &text, variables: vec![String::new()], depth: 0, loops: 0 };
+    let mut parser =
+        Parser { reader, span, rest: &text, variables: vec![String::new()], depth: 0, deepest: 0, loops: 0 };
     let nodes = match parser.nodes()? {
         (nodes, Stop::Text) => nodes,
         _ => return parser.fail("unmatched `else` or `end` in the template"),
@@ -42,6 +43,8 @@ struct Parser<'r, 'q, 't> {
     /// Variables that are declared at this point.
     variables: Vec<String>,
     depth: usize,
+    /// The greatest depth within the current term.
+    deepest: usize,
     /// Number of open `range` blocks.
     loops: usize,
 }
@@ -135,6 +138,7 @@ impl<'t> Parser<'_, '_, 't> {
 
     fn descend(&mut self) -> Result<()> {
         self.depth += 1;
+        self.deepest = self.deepest.max(self.depth);
         if self.depth > QUERY_DEPTH_MAX {
             return self.fail(format!("this template is nested more than {QUERY_DEPTH_MAX} levels deep"));
         }
@@ -222,14 +226,18 @@ impl<'t> Parser<'_, '_, 't> {
 
     /// Parses a term and its field accesses.
     fn chain(&mut self) -> Result<Term> {
-        let mut term = self.term()?;
         let depth = self.depth;
+        let deepest_before = std::mem::replace(&mut self.deepest, depth);
+        let mut term = self.term()?;
+        // Each field wraps the whole term, so it pushes the deepest part further down.
+        self.depth = self.deepest;
         while self.at_field() {
             self.descend()?;
             self.rest = &self.rest[1..];
             term = Term::Field(Box::new(term), self.name().to_owned());
         }
         self.depth = depth;
+        self.deepest = self.deepest.max(deepest_before);
         Ok(term)
     }
 
@@ -323,5 +331,17 @@ impl<'t> Parser<'_, '_, 't> {
             self.rest = start;
         }
         found
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn fields_after_nested_parentheses_add_up_to_one_depth() {
+        let parse = |action: &str| crate::logql::parse(&[r#"{a="b"} | line_format "{{"#, action, r#"}}""#].concat());
+        let fields = ".a".repeat(30);
+        assert!(parse(&format!("printf ({fields}){fields} ({fields}){fields}")).is_ok());
+        let error = parse(&format!("(printf ({fields}){fields} 1){fields}")).unwrap_err();
+        assert!(error.to_string().contains("levels deep"), "{error}");
     }
 }
