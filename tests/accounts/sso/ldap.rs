@@ -1,5 +1,7 @@
 //! Tests of LDAP: search and bind over StartTLS, and what is cached while the directory is unreachable.
 
+use std::io::{Read, Write};
+use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
 use serde_json::json;
@@ -184,4 +186,40 @@ fn a_person_who_is_disabled_on_one_side_of_a_partition_is_refused_on_both() {
         assert_mentions(&run(site, "grace", &["query", "*"], ""), "was ended");
         assert_mentions(&run(site, "grace", &["login", "--ldap", GRACE], PASSWORD), "the sign-in failed");
     }
+}
+
+#[test]
+fn an_answer_that_is_too_deep_or_too_large_ends_only_its_connection() {
+    let sequence = |length: u32| [&[0x30, 0x84][..], &length.to_be_bytes()].concat();
+    let deep: Vec<u8> = (0..200_000).rev().flat_map(|inner| sequence(6 * inner)).collect();
+    for (answer, more, reason) in [
+        (deep.clone(), "", "levels deep"),
+        (deep, ", starttls: false", "ldap://127.0.0.1"),
+        (sequence(u32::MAX), "", "more than 8388608 bytes"),
+    ] {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let port = listener.local_addr().unwrap().port();
+        std::thread::spawn(move || {
+            for mut connection in listener.incoming().flatten() {
+                let _ = connection.read_exact(&mut [0]).and_then(|()| connection.write_all(&answer));
+                let _ = connection.read_to_end(&mut Vec::new());
+            }
+        });
+        let mut office = Office::new();
+        Authority::new(office.place(), "ca").with_server();
+        office.write("ldap.secret", "service password\n");
+        office.start(&settings(port, more));
+        assert_eq!(refusal(&login(&office, GRACE, PASSWORD)), "503 sso_unreachable");
+        assert_mentions(&office.run("ada", &["sso", "test"], ""), reason);
+    }
+}
+
+#[test]
+fn a_directory_is_reached_by_ldaps() {
+    let (mut office, ..) = office(true);
+    let port = free_port();
+    let _directory = Server::ldap_by("ldaps", office.place(), port, ENTRIES, true, "");
+    office.start(&settings(port, "").replace("ldap://", "ldaps://"));
+    let report = super::printed(&office.run("ada", &["sso", "test"], ""));
+    assert!(report.contains("answers over TLS"), "{report}");
 }

@@ -46,13 +46,18 @@ impl Server {
 
     /// `more` are further lines of the database's settings.
     pub(super) fn ldap_with(place: &Path, port: u16, ldif: &str, starttls: bool, more: &str) -> Server {
+        Server::ldap_by("ldap", place, port, ldif, starttls, more)
+    }
+
+    /// With the scheme `ldaps`, a connection begins with TLS.
+    pub(super) fn ldap_by(scheme: &str, place: &Path, port: u16, ldif: &str, has_tls: bool, more: &str) -> Server {
         let root = fetched().join("root");
         let data = tempfile::tempdir_in(place).expect("a directory").keep();
         let include = |schema| format!("include \"{}/etc/ldap/schema/{schema}.schema\"\n", root.display());
         let mut settings = ["core", "cosine", "inetorgperson"].map(include).concat();
         settings +=
             &format!("modulepath \"{}/usr/lib/ldap\"\nmoduleload back_mdb\nmoduleload memberof\n", root.display());
-        if starttls {
+        if has_tls {
             settings += "TLSCertificateFile ../server.crt\nTLSCertificateKeyFile ../server.key\nsecurity tls=1\n";
         }
         settings += "allow bind_anon_dn\ndatabase mdb\nsuffix dc=corp\ndirectory .\n";
@@ -68,7 +73,7 @@ impl Server {
         };
         let added = program("slapadd").args(["-q", "-l", "entries.ldif"]).output().expect("slapadd can be run");
         assert!(added.status.success(), "{}", String::from_utf8_lossy(&added.stderr));
-        let url = format!("ldap://127.0.0.1:{port}");
+        let url = format!("{scheme}://127.0.0.1:{port}");
         Server::start(program("slapd").args(["-d", "none", "-h", &url]), port, &data.join("log"))
     }
 }

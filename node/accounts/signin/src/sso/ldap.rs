@@ -1,6 +1,8 @@
 //! An LDAP client: searches for a user with the service account, then binds as that user to check the password.
 
+mod ber;
 mod groups;
+mod link;
 mod responses;
 
 use std::collections::BTreeSet;
@@ -14,6 +16,7 @@ use tokio::task::JoinSet;
 use vigil_model::Timestamp;
 use vigil_net::Secret;
 
+use self::link::LinkError;
 use super::identity::{Identity, SsoError, Tested};
 use super::{NANOS, TIME_LIMIT};
 
@@ -71,16 +74,16 @@ pub struct Entry {
 impl Ldap {
     /// Connects; a server that refuses StartTLS is sent no password.
     pub async fn connect(&self) -> Result<Directory<'_>, SsoError> {
-        let mut settings = LdapConnSettings::new().set_conn_timeout(TIME_LIMIT);
-        if let Some(tls) = &self.tls {
-            settings = settings.set_config(Arc::clone(tls)).set_starttls(true);
-        }
-        let connected = LdapConnAsync::with_settings(settings, &self.url).await;
-        let (connection, mut ldap) = connected.map_err(|error| match error {
-            LdapError::LdapResult { .. } => SsoError::Unreachable(format!("{} refuses StartTLS", self.url)),
-            other => self.broken(other),
-        })?;
+        let unreachable = |error: LinkError| match error {
+            LinkError::StartTlsRefused => SsoError::Unreachable(format!("{} refuses StartTLS", self.url)),
+            other => SsoError::Unreachable(format!("{}: {other}", self.url)),
+        };
         let mut driver = JoinSet::new();
+        let opened = tokio::time::timeout(TIME_LIMIT, link::open(&self.url, self.tls.clone(), &mut driver)).await;
+        let socket = opened.map_err(|elapsed| self.broken(elapsed.into()))?.map_err(unreachable)?;
+        let settings = LdapConnSettings::new().set_std_stream(ldap3::StdStream::Unix(socket));
+        let connected = LdapConnAsync::with_settings(settings, "ldapi:///").await;
+        let (connection, mut ldap) = connected.map_err(|error| self.broken(error))?;
         // The pending operation reports any error.
         driver.spawn(async move { drop(connection.drive().await) });
         if let Some((dn, password)) = &self.service {

@@ -6,6 +6,8 @@ use ldap3::{LdapResult, ResultEntry, SearchEntry};
 
 /// The application tag of a search result entry in RFC 4511.
 const SEARCH_RESULT_ENTRY: u64 = 4;
+/// That of the response to an extended operation.
+const EXTENDED_RESPONSE: u64 = 24;
 
 /// Returns `None` if the entry is malformed. An attribute is binary if one of its values is not UTF-8.
 pub(super) fn entry(found: ResultEntry) -> Option<SearchEntry> {
@@ -31,9 +33,22 @@ pub(super) fn next_page(result: &LdapResult) -> Option<Vec<u8>> {
         _ => None,
     });
     let Some(paging) = paging else { return Some(Vec::new()) };
+    if !super::ber::is_shallow(paging) {
+        return None;
+    }
     let (_, value) = parse_tag(paging).ok()?;
     let [_size, cookie] = first_two(value)?;
     cookie.expect_primitive()
+}
+
+/// Returns whether a whole message reports the success of an extended operation.
+pub(super) fn is_extended_success(message: &[u8]) -> bool {
+    let code = || {
+        let [_id, response] = first_two(parse_tag(message).ok()?.1)?;
+        let [code, _dn] = first_two(response.match_id(EXTENDED_RESPONSE)?)?;
+        code.expect_primitive()
+    };
+    code().is_some_and(|code| code == [0])
 }
 
 fn first_two(sequence: StructureTag) -> Option<[StructureTag; 2]> {

@@ -1,0 +1,35 @@
+//! Measures the elements of LDAP's encoding, BER, without building them. The library's parser recurses without a limit.
+
+use crate::limits::LDAP_DEPTH_MAX;
+
+/// The bit of a tag that says that the content consists of elements.
+const CONSTRUCTED: u8 = 0x20;
+/// A length byte from this value on counts the bytes of the length that follow.
+const LONG_FORM: u8 = 0x80;
+
+/// Returns the length of the first element's content and what follows its header, or `None` if that is incomplete.
+pub(super) fn header(bytes: &[u8]) -> Option<(usize, &[u8])> {
+    let [_tag, first, rest @ ..] = bytes else { return None };
+    let Some(count) = first.checked_sub(LONG_FORM) else { return Some((usize::from(*first), rest)) };
+    let (digits, rest) = rest.split_at_checked(count.into())?;
+    let length = digits.iter().fold(0_usize, |length, digit| length.saturating_mul(256) | usize::from(*digit));
+    Some((length, rest))
+}
+
+/// Returns whether these are whole elements that nest no deeper than the limit.
+pub(super) fn is_shallow(elements: &[u8]) -> bool {
+    fits(elements, LDAP_DEPTH_MAX)
+}
+
+fn fits(mut elements: &[u8], levels: usize) -> bool {
+    while let Some(tag) = elements.first() {
+        let Some((content, after)) = header(elements).and_then(|(length, rest)| rest.split_at_checked(length)) else {
+            return false;
+        };
+        if tag & CONSTRUCTED != 0 && (levels == 0 || !fits(content, levels - 1)) {
+            return false;
+        }
+        elements = after;
+    }
+    true
+}
