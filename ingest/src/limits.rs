@@ -61,6 +61,8 @@ pub const STAGES_MAX: usize = 64;
 pub const TABLE_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// Rows of a CSV lookup table.
 pub const TABLE_ROWS_MAX: usize = 1_000_000;
+/// Keys of a lookup table. A range of addresses counts as the networks that cover it, which can be hundreds.
+pub const TABLE_KEYS_MAX: usize = 5_000_000;
 /// Indicators of one stage, across all of its lists.
 pub const INDICATORS_MAX: usize = 2_000_000;
 /// Lists of indicators of one stage.

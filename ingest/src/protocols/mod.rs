@@ -11,7 +11,7 @@
 pub mod alertmanager;
 pub mod bulk;
 pub mod datadog;
-mod elements;
+pub(crate) mod elements;
 pub mod forward;
 pub mod gelf;
 pub mod hec;

@@ -1,5 +1,6 @@
 //! Loads rule texts from files, directories, tar archives or the node.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufReader, Read};
 use std::path::{Path, PathBuf};
@@ -11,29 +12,57 @@ use vigil_detect::{RULE_TEXT_BYTES_MAX, Refused, Rule, RuleReader};
 
 use crate::Context;
 
+/// The texts that have been read.
+#[derive(Default)]
+struct Texts {
+    all: Vec<RuleText>,
+    bytes: usize,
+    /// Symbolic links can lead to one directory in endless ways.
+    directories: BTreeSet<PathBuf>,
+}
+
+impl Texts {
+    fn push(&mut self, text: RuleText) {
+        self.bytes += text.text.len();
+        self.all.push(text);
+    }
+
+    fn are_too_many(&self) -> bool {
+        self.bytes > RULES_REQUEST_BYTES_MAX
+    }
+}
+
 /// Reads all texts in these files, directories and archives, sorted by path.
 pub(super) fn of_paths(paths: &[PathBuf]) -> Result<Vec<RuleText>, Failure> {
-    let mut texts = Vec::new();
+    let mut texts = Texts::default();
     for path in paths {
         let read = match archive(path) {
             Some(packed) => of_archive(path, packed, &mut texts),
             None => of_path(path, true, &mut texts),
         };
         read.map_err(|error| Failure::new(Exit::Usage, format!("cannot read {}: {error}", path.display())))?;
-    }
-    let bytes: usize = texts.iter().map(|text| text.text.len()).sum();
-    if bytes > RULES_REQUEST_BYTES_MAX {
-        return Err(Failure::new(Exit::Usage, format!("{bytes} bytes of rules are too many at once"))
+        if texts.are_too_many() {
+            return Err(Failure::new(
+                Exit::Usage,
+                format!("over {RULES_REQUEST_BYTES_MAX} bytes of rules are too many at once"),
+            )
             .hint("name fewer directories at a time"));
+        }
     }
-    texts.sort_by(|a, b| a.name.cmp(&b.name));
-    Ok(texts)
+    texts.all.sort_by(|a, b| a.name.cmp(&b.name));
+    Ok(texts.all)
 }
 
 /// Reads a path recursively. In directories only files with a YAML extension are read; a file that the user named is
 /// always read.
-fn of_path(path: &Path, named: bool, texts: &mut Vec<RuleText>) -> io::Result<()> {
+fn of_path(path: &Path, named: bool, texts: &mut Texts) -> io::Result<()> {
+    if texts.are_too_many() {
+        return Ok(());
+    }
     if path.is_dir() {
+        if !texts.directories.insert(path.canonicalize()?) {
+            return Ok(());
+        }
         for entry in std::fs::read_dir(path)? {
             of_path(&entry?.path(), false, texts)?;
         }
@@ -56,11 +85,14 @@ fn archive(path: &Path) -> Option<bool> {
     (packed || name.ends_with(".tar")).then_some(packed)
 }
 
-fn of_archive(path: &Path, packed: bool, texts: &mut Vec<RuleText>) -> io::Result<()> {
+fn of_archive(path: &Path, packed: bool, texts: &mut Texts) -> io::Result<()> {
     let file = BufReader::new(File::open(path)?);
     let reader: Box<dyn Read> = if packed { Box::new(flate2::read::MultiGzDecoder::new(file)) } else { Box::new(file) };
     let mut archive = tar::Archive::new(reader.take(4 * RULES_REQUEST_BYTES_MAX as u64));
     for entry in archive.entries()? {
+        if texts.are_too_many() {
+            break;
+        }
         let entry = entry?;
         let inside = entry.path()?.into_owned();
         if entry.header().entry_type().is_file() && is_yaml(&inside) {

@@ -1,11 +1,12 @@
 //! In-memory CSV lookup table: the selected cells stored contiguously, plus an index by key.
 
 use std::collections::BTreeMap;
+use std::io::{Read, Take};
 
 use vigil_model::limits::RECORD_BYTES_MAX;
 use vigil_model::tree::Place;
 
-use crate::limits::TABLE_ROWS_MAX;
+use crate::limits::{LINE_BYTES_MAX, TABLE_KEYS_MAX, TABLE_ROWS_MAX};
 use crate::networks::{Network, Networks, address, range};
 use crate::option_error::OptionError;
 
@@ -53,6 +54,8 @@ enum Keys {
 enum RowError {
     #[error("a table has at most {TABLE_ROWS_MAX} rows")]
     TooManyRows,
+    #[error("a table has at most {TABLE_KEYS_MAX} keys, and a range counts as the networks that cover it")]
+    TooManyKeys,
     #[error("`{0}` is not a network such as 10.0.0.0/8 or 10.0.0.0-10.0.0.9")]
     NotANetwork(String),
     #[error("a cell of {0} bytes is too large for an event")]
@@ -81,14 +84,14 @@ impl Table {
         let delimiter = delimiter.or(usual).unwrap_or(b',');
         let mut builder = csv::ReaderBuilder::new();
         builder.delimiter(delimiter).flexible(true).trim(csv::Trim::All).comment(Some(b'#'));
-        let mut reader = builder.from_reader(bytes);
-        let header = reader.headers().map_err(broken)?.clone();
+        let mut reader = builder.from_reader(bytes.take(0));
+        let header = one_row(&mut reader, |reader| reader.headers().cloned())?;
         let key = column(&header, key)?;
         let wanted =
             columns.iter().map(|wanted| column(&header, *wanted)).collect::<Result<Vec<usize>, TableFault>>()?;
         let mut table = Table::empty(matched, wanted.len());
         let mut record = csv::StringRecord::new();
-        while reader.read_record(&mut record).map_err(broken)? {
+        while one_row(&mut reader, |reader| reader.read_record(&mut record))? {
             let line = skipped + record.position().map_or(0, csv::Position::line);
             let read = table.add(record.get(key).unwrap_or_default(), wanted.iter().map(|at| record.get(*at)));
             read.map_err(|why| (None, format!("line {line}: {why}")))?;
@@ -112,16 +115,21 @@ impl Table {
             return Err(RowError::TooManyRows);
         }
         let row = self.rows() as Row;
-        match &mut self.keys {
+        let keys = match &mut self.keys {
             Keys::Texts { rows, folded } => {
                 let key = if *folded { key.to_lowercase() } else { key.to_owned() };
                 rows.insert(key.into(), row);
+                rows.len()
             }
             Keys::Networks(networks) => {
                 let read = Network::read(key).map(|network| vec![network]).or_else(|| range(key));
                 let not_a_network = || RowError::NotANetwork(key.to_owned());
                 read.ok_or_else(not_a_network)?.into_iter().for_each(|network| *networks.entry(network, row) = row);
+                networks.len()
             }
+        };
+        if keys > TABLE_KEYS_MAX {
+            return Err(RowError::TooManyKeys);
         }
         for cell in cells {
             let cell = cell.unwrap_or_default();
@@ -180,8 +188,17 @@ fn from_header<'b>(bytes: &'b [u8], key: &str) -> (u64, &'b [u8]) {
     found
 }
 
-fn broken(error: csv::Error) -> TableFault {
-    (None, format!("not readable as CSV: {error}"))
+/// Lets `read` see only as much input as one row may have. In memory, an empty cell takes many times its one byte.
+fn one_row<R: Read, T>(
+    reader: &mut csv::Reader<Take<R>>,
+    read: impl FnOnce(&mut csv::Reader<Take<R>>) -> csv::Result<T>,
+) -> Result<T, TableFault> {
+    reader.get_mut().set_limit(LINE_BYTES_MAX as u64);
+    let row = read(reader);
+    if reader.get_ref().limit() == 0 {
+        return Err((None, format!("a row has at most {LINE_BYTES_MAX} bytes")));
+    }
+    row.map_err(|error| (None, format!("not readable as CSV: {error}")))
 }
 
 /// Returns the index of the named column.

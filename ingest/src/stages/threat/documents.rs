@@ -1,66 +1,144 @@
 //! Extracts indicators from JSON lists: STIX 2.1 bundles, MISP events, responses and warning lists, and plain arrays.
+//!
+//! The document is walked as text, because a tree of its values can take a hundred times its size.
 
-use serde_json::Value;
+use std::fmt;
 
-/// Maximum nesting depth searched. The supported formats are shallower; `serde_json` itself allows 128 levels.
+use serde::Deserializer;
+use serde::de::{MapAccess, Visitor};
+use serde_json::value::RawValue;
+
+use crate::limits::LINE_BYTES_MAX;
+use crate::protocols::elements::each;
+
+/// Maximum nesting depth searched. The supported formats are shallower.
 const DEPTH_MAX: usize = 16;
 
-/// Returns every string in the document that may be an indicator.
-pub(super) fn indicators(document: &Value) -> Vec<String> {
-    let mut found = Vec::new();
-    gather(document, 0, &mut found);
-    found
+/// Passes every string in the document that may be an indicator to `found`.
+pub(super) fn indicators(document: &str, found: &mut dyn FnMut(&str)) -> serde_json::Result<()> {
+    let document = serde_json::from_str::<&RawValue>(document)?.get();
+    let mut is_plain_list = document.starts_with('[');
+    each_item(document, |item| is_plain_list &= item.starts_with('"'));
+    if is_plain_list {
+        texts(document, found);
+    } else {
+        gather(document, 0, found);
+    }
+    Ok(())
 }
 
-fn gather(value: &Value, depth: usize, found: &mut Vec<String>) {
+/// The members that give an object its meaning, as JSON. A missing one is empty.
+#[derive(Default)]
+struct Known<'t> {
+    kind: &'t str,
+    value: &'t str,
+    to_ids: &'t str,
+    pattern: &'t str,
+    pattern_type: &'t str,
+    revoked: &'t str,
+    list: &'t str,
+}
+
+impl<'t> Known<'t> {
+    fn of(object: &'t str) -> Known<'t> {
+        let mut known = Known::default();
+        each_member(object, |name, json| match name {
+            "type" => known.kind = json,
+            "value" => known.value = json,
+            "to_ids" => known.to_ids = json,
+            "pattern" => known.pattern = json,
+            "pattern_type" => known.pattern_type = json,
+            "revoked" => known.revoked = json,
+            "list" => known.list = json,
+            _ => {}
+        });
+        known
+    }
+}
+
+fn gather(json: &str, depth: usize, found: &mut dyn FnMut(&str)) {
     if depth > DEPTH_MAX {
         return;
     }
-    match value {
-        Value::Array(items) if depth == 0 && items.iter().all(Value::is_string) => texts(items, found),
-        Value::Array(items) => items.iter().for_each(|item| gather(item, depth + 1, found)),
-        Value::Object(members) => match (text(value, "type"), text(value, "pattern")) {
-            (Some("indicator"), Some(pattern)) => stix(value, pattern, found),
-            (Some(kind), _) if value.get("value").is_some() => misp(value, kind, found),
-            _ => {
-                if let Some(Value::Array(items)) = members.get("list") {
-                    texts(items, found);
-                }
-                members.values().for_each(|member| gather(member, depth + 1, found));
-            }
-        },
-        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    if !json.starts_with('{') {
+        return each_item(json, |item| gather(item, depth + 1, found));
+    }
+    let known = Known::of(json);
+    match (text(known.kind).as_deref(), text(known.pattern)) {
+        (Some("indicator"), Some(pattern)) => stix(&known, &pattern, found),
+        (Some(kind), _) if !known.value.is_empty() => misp(&known, kind, found),
+        _ => {
+            texts(known.list, found);
+            each_member(json, |_, member| gather(member, depth + 1, found));
+        }
     }
 }
 
-fn texts(items: &[Value], found: &mut Vec<String>) {
-    found.extend(items.iter().filter_map(Value::as_str).map(str::to_owned));
+/// Visits the items, if this is a list.
+fn each_item<'t>(json: &'t str, visit: impl FnMut(&'t str)) {
+    if json.starts_with('[') {
+        // The whole document has been validated.
+        let _ = each(json, visit);
+    }
 }
 
-fn text<'v>(value: &'v Value, name: &str) -> Option<&'v str> {
-    value.get(name)?.as_str()
+fn each_member<'t>(object: &'t str, visit: impl FnMut(&str, &'t str)) {
+    // The whole document has been validated.
+    let _ = serde_json::Deserializer::from_str(object).deserialize_map(Members(visit));
+}
+
+struct Members<F>(F);
+
+impl<'t, F: FnMut(&str, &'t str)> Visitor<'t> for Members<F> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'t>>(mut self, mut members: A) -> Result<(), A::Error> {
+        while let Some((name, value)) = members.next_entry::<&'t RawValue, &'t RawValue>()? {
+            (self.0)(&text(name.get()).unwrap_or_default(), value.get());
+        }
+        Ok(())
+    }
+}
+
+fn texts(list: &str, found: &mut dyn FnMut(&str)) {
+    each_item(list, |item| {
+        if let Some(text) = text(item) {
+            found(&text);
+        }
+    });
+}
+
+fn text(json: &str) -> Option<String> {
+    if json.starts_with('"') { serde_json::from_str(json).ok() } else { None }
 }
 
 /// Extracts a MISP attribute. Each part of a composite such as `domain|ip` is an indicator. Skips attributes that are
 /// not meant for detection.
-fn misp(attribute: &Value, kind: &str, found: &mut Vec<String>) {
-    let Some(value) = text(attribute, "value") else { return };
-    if attribute.get("to_ids") == Some(&Value::Bool(false)) {
+fn misp(attribute: &Known<'_>, kind: &str, found: &mut dyn FnMut(&str)) {
+    let Some(value) = text(attribute.value) else { return };
+    if attribute.to_ids == "false" {
         return;
     }
     match kind.contains('|') {
-        true => found.extend(value.split('|').map(str::to_owned)),
-        false => found.push(value.to_owned()),
+        true => value.split('|').for_each(found),
+        false => found(&value),
     }
 }
 
 /// Extracts the compared values of a pattern such as `[ipv4-addr:value = '1.2.3.4' OR url:value = 'http://x']`. If
 /// several conditions must hold together, no value is an indicator by itself.
-fn stix(indicator: &Value, pattern: &str, found: &mut Vec<String>) {
-    let revoked = indicator.get("revoked") == Some(&Value::Bool(true));
-    let foreign = text(indicator, "pattern_type").is_some_and(|kind| kind != "stix");
-    if revoked || foreign {
+fn stix(indicator: &Known<'_>, pattern: &str, found: &mut dyn FnMut(&str)) {
+    let foreign = text(indicator.pattern_type).is_some_and(|kind| kind != "stix");
+    if indicator.revoked == "true" || foreign {
         return;
+    }
+    if pattern.len() > LINE_BYTES_MAX {
+        // The caller warns of an entry that is no indicator.
+        return found("a pattern that is too long");
     }
     let mut values = Vec::new();
     let mut outside = String::new();
@@ -80,7 +158,7 @@ fn stix(indicator: &Value, pattern: &str, found: &mut Vec<String>) {
     outside.push_str(rest);
     let together = outside.split_whitespace().any(|word| ["AND", "FOLLOWEDBY", "NOT"].contains(&word));
     if !together {
-        found.extend(values);
+        values.iter().for_each(|value| found(value));
     }
 }
 
@@ -115,7 +193,9 @@ mod tests {
     use super::indicators;
 
     fn read(json: &str) -> String {
-        indicators(&serde_json::from_str(json).expect("JSON")).join(" ")
+        let mut found = Vec::new();
+        indicators(json, &mut |text| found.push(text.to_owned())).expect("JSON");
+        found.join(" ")
     }
 
     #[test]
@@ -152,7 +232,7 @@ mod tests {
     proptest! {
         #[test]
         fn no_pattern_causes_a_panic(pattern in "(\\[|\\]|'|\\\\|=|!|é|:value|AND | |[a-z]){0,30}") {
-            indicators(&serde_json::json!({ "type": "indicator", "pattern": pattern }));
+            read(&serde_json::json!({ "type": "indicator", "pattern": pattern }).to_string());
         }
     }
 }

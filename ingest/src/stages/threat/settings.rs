@@ -101,8 +101,13 @@ fn add_all(table: &mut Table, number: usize, spec: &Spec<'_>, bytes: &[u8]) -> R
         if room { Ok(()) } else { Err(ListError::TooManyIndicators(table.len())) }
     };
     if text.trim_start_matches('\u{feff}').trim_start().starts_with(['{', '[']) {
-        let document = serde_json::from_str(text.trim_start_matches('\u{feff}'))?;
-        documents::indicators(&document).iter().try_for_each(|text| add(0, text))?;
+        let mut added = Ok(());
+        documents::indicators(text.trim_start_matches('\u{feff}'), &mut |text| {
+            if added.is_ok() {
+                added = add(0, text);
+            }
+        })?;
+        added?;
     } else {
         let is_one = |text: &str| !indicators(text, spec.kind).is_empty();
         lines::indicators(text, is_one).try_for_each(|(line, text)| add(line, &text))?;

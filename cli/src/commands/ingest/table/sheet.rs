@@ -11,6 +11,8 @@ const SAMPLE_BYTES: usize = 64 * 1024;
 
 /// Empty cells in the rectangle around the content of a sheet. They take memory, but no room in the file.
 const EMPTY_CELLS_MAX: u64 = 30_000_000;
+/// Bytes of text in the cells of a sheet. The file stores a repeated text only once.
+const TEXT_BYTES_MAX: usize = 512 * 1024 * 1024;
 
 /// The sheet that is read.
 #[derive(Default)]
@@ -65,7 +67,17 @@ pub(super) fn read(file: impl Read + Seek, wanted: Option<&str>) -> io::Result<O
 fn read_cells(book: &mut Xlsx<impl Read + Seek>, sheet: &str) -> io::Result<Range<Data>> {
     let mut reader = book.worksheet_cells_reader(sheet).map_err(io::Error::other)?;
     let mut cells = Vec::new();
+    let mut text_bytes = 0;
     while let Some(cell) = reader.next_cell().map_err(io::Error::other)? {
+        text_bytes += match cell.get_value() {
+            DataRef::SharedString(text) => text.len(),
+            DataRef::String(text) => text.len(),
+            _ => 0,
+        };
+        if text_bytes > TEXT_BYTES_MAX {
+            let why = format!("the sheet {sheet:?} has over {TEXT_BYTES_MAX} bytes of text; save it as CSV");
+            return Err(io::Error::other(why));
+        }
         if *cell.get_value() != DataRef::Empty {
             cells.push(Cell::new(cell.get_position(), Data::from(cell.get_value().clone())));
         }
