@@ -170,7 +170,7 @@ impl Transport {
     ///
     /// # Errors
     /// See [`CallError`].
-    pub async fn call(&self, member: NodeId, kind: &'static str, request: &[u8]) -> Result<ReplyReader, CallError> {
+    pub async fn call(&self, member: NodeId, kind: &str, request: &[u8]) -> Result<ReplyReader, CallError> {
         ReplyReader::ask(&self.shared, member, kind, request).await
     }
 

@@ -27,6 +27,9 @@ use crate::base::subsystem::Subsystem;
 /// call with [`CallError::Unsupported`], so a format that changes gets a new name.
 pub(crate) type Kind = &'static str;
 
+/// Follows the kind of a call that a node makes for its own work. Earlier releases take it for an unknown kind.
+const OWN_WORK: &str = "+own";
+
 type Handler = Arc<dyn Fn(Call) -> BoxFuture<'static, Result<(), CallRefusal>> + Send + Sync>;
 
 /// Makes calls, and dispatches those of other members. Cheap to clone.
@@ -43,6 +46,8 @@ pub(crate) struct Calls {
 pub(crate) struct Call {
     /// The member that calls, as its key has proved.
     pub(crate) caller: NodeId,
+    /// Whether it says that it calls for its own work, such as a rule, and not for a client.
+    pub(crate) is_own_work: bool,
     pub(crate) request: Vec<u8>,
     pub(crate) replies: Responder,
 }
@@ -100,6 +105,30 @@ impl Calls {
         Ok(Replies { reader, counters })
     }
 
+    /// Like [`Calls::call`], and waits for the first reply. See [`Call::is_own_work`].
+    pub(crate) async fn first_reply(
+        &self,
+        member: NodeId,
+        kind: Kind,
+        request: &[u8],
+        is_own_work: bool,
+    ) -> Result<(Option<Vec<u8>>, Replies), CallError> {
+        let counters = self.counters.of(kind);
+        counters.made.add(1);
+        let attempt = |name: String| async move {
+            let mut reader = self.transport.call(member, &name, request).await?;
+            Ok::<_, CallError>((reader.next().await?, reader))
+        };
+        counters.sent_bytes.add(request.len());
+        let mut answered = attempt([kind, if is_own_work { OWN_WORK } else { "" }].concat()).await;
+        if is_own_work && matches!(answered, Err(CallError::Unsupported)) {
+            answered = attempt(kind.to_owned()).await;
+        }
+        let (first, reader) = answered.inspect_err(|_| counters.failed.add(1))?;
+        counters.received_bytes.add(first.as_ref().map_or(0, Vec::len));
+        Ok((first, Replies { reader, counters }))
+    }
+
     /// Makes a call that has one reply, both in postcard's encoding. A member that exceeds the time limit counts as busy.
     pub(crate) async fn exchange<T: DeserializeOwned>(
         &self,
@@ -130,7 +159,8 @@ impl Calls {
     /// Answers a member's call in a task of its own.
     pub(crate) fn dispatch(&self, incoming: IncomingCall) {
         let caller = incoming.caller();
-        let (kind, handler) = match self.handler(incoming.kind()) {
+        let is_own_work = incoming.kind().ends_with(OWN_WORK);
+        let (kind, handler) = match self.handler(incoming.kind().trim_end_matches(OWN_WORK)) {
             Ok(found) => found,
             Err(refusal) => {
                 tokio::spawn(incoming.answer(|_, _| std::future::ready(Err(refusal))));
@@ -141,7 +171,7 @@ impl Calls {
         counters.served.add(1);
         let answering = incoming.answer(move |request, sender| {
             counters.received_bytes.add(request.len());
-            handler(Call { caller, request, replies: Responder { sender, counters } })
+            handler(Call { caller, is_own_work, request, replies: Responder { sender, counters } })
         });
         tokio::spawn(async move {
             if let Err(refusal) = answering.await {

@@ -169,9 +169,10 @@ impl Remote {
         let assignment = Assignment { class: request.class, erasures: self.erasures_of(request.class, &share), share };
         let mut bytes = postcard::to_stdvec(&assignment).expect("a vector takes everything");
         bytes.extend_from_slice(&request.question);
-        let mut replies = self.calls.call(member, request.kind, &bytes).await?;
+        let is_own_work = request.supervisor.requester().is_own();
+        let (first, mut replies) = self.calls.first_reply(member, request.kind, &bytes, is_own_work).await?;
 
-        let first = replies.next().await?.unwrap_or_default();
+        let first = first.unwrap_or_default();
         let (covered, start): (Share, _) =
             postcard::take_from_bytes(&first).map_err(|_| malformed("no list of blocks"))?;
         if !covered.without(&assignment.share).is_empty() {

@@ -40,6 +40,7 @@ pub(crate) use self::share::Share;
 use crate::base::calls::Calls;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
+use crate::base::limits::CLIENT_CALLS_MAX;
 use crate::base::shared::Shared;
 use crate::base::subsystem::Foundation;
 use crate::base::writing::memory_buffer::MemoryBuffer;
@@ -64,10 +65,10 @@ pub(crate) struct Remote {
     hints: HintCache,
     /// One permit per running answer to a member. If they shared those of this node's own queries, two busy nodes would
     /// wait for each other.
-    answering: FairShare,
+    answering: serve::Permits,
     /// The same for the answers that other members need for theirs.
-    answering_holders: FairShare,
-    /// One permit per request to holders on behalf of a client. A holder cannot tell a client's from a rule's, so one
+    answering_holders: serve::Permits,
+    /// One permit per request to holders on behalf of a client. A holder cannot tell the clients apart, so one
     /// client gets only half of what a holder works on at once.
     asking: FairShare,
     counters: Counters,
@@ -102,9 +103,9 @@ impl Remote {
             runtime: foundation.runtime.clone(),
             memory,
             hints: HintCache::new(foundation.admin.core.clone()),
-            answering: FairShare::new(settings.concurrency),
-            answering_holders: FairShare::new(settings.concurrency),
-            asking: FairShare::new(settings.concurrency.div_ceil(2)),
+            answering: serve::Permits::new(settings.concurrency),
+            answering_holders: serve::Permits::new(settings.concurrency),
+            asking: FairShare::new(settings.concurrency.div_ceil(2).min(CLIENT_CALLS_MAX)),
             settings,
             has_disk_limit: foundation.settings.storage.drops_when_full(),
             counters: Counters::default(),

@@ -45,6 +45,19 @@ pub(crate) struct Answered {
     pub(crate) result: Vec<u8>,
 }
 
+/// One permit per running answer. Those for the members' own work are separate, so that no client delays a rule.
+#[derive(Clone)]
+pub(super) struct Permits {
+    for_clients: FairShare,
+    for_own_work: FairShare,
+}
+
+impl Permits {
+    pub(super) fn new(concurrency: usize) -> Permits {
+        Permits { for_clients: FairShare::new(concurrency), for_own_work: FairShare::new(concurrency) }
+    }
+}
+
 impl Remote {
     /// Answers the calls of a kind with `work`, which may block. Data that it reads hides every erasure that the asking
     /// node knows.
@@ -68,7 +81,7 @@ impl Remote {
 
     fn serve_within(
         self: &Arc<Remote>,
-        permits: FairShare,
+        permits: Permits,
         kind: Kind,
         work: impl Fn(&Asked) -> Result<Answered, CallRefusal> + Send + Sync + 'static,
     ) {
@@ -76,6 +89,7 @@ impl Remote {
         let work = Arc::new(work);
         self.calls.register_for_all(kind, move |call| {
             let work = work.clone();
+            let permits = if call.is_own_work { &permits.for_own_work } else { &permits.for_clients };
             remote.clone().answer(call, permits.clone(), move |asked| work(asked))
         });
     }
@@ -101,7 +115,9 @@ impl Remote {
         let member = Requester::Member(call.caller);
         // The transport limits how many calls can wait here.
         let permit = permits.take(member).await;
-        let supervisor = self.memory.supervise(member);
+        // Otherwise a rule would share its memory, and the calls that it causes here, with the member's clients.
+        let requester = if call.is_own_work && !is_restricted { Requester::Node } else { member };
+        let supervisor = self.memory.supervise(requester);
         let _cancel = supervisor.stop_on_drop();
         let asked = Asked { class, share, is_restricted, question: question.to_vec(), supervisor: supervisor.clone() };
         let answered = blocking(move || {
