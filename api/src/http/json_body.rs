@@ -58,13 +58,13 @@ pub(crate) async fn check_in_turn<B: DeserializeOwned + Send + 'static, T: Send 
     most: usize,
     check: impl FnOnce(B) -> Boxed<'static, Result<T, ClusterFailure>> + Send + 'static,
 ) -> Result<T, Failure> {
-    let turns = app.fairness.checks.clone();
+    let queue = app.fairness.checks.clone();
     let work = async move {
         let bytes = collect(&app, request, most).await?;
         let body = run_blocking(move || object(&bytes)).await??;
         check(body).await.map_err(Failure::Cluster)
     };
-    turns.run(work).await?
+    queue.run(work).await?
 }
 
 /// Reads a body of at most `most` bytes without parsing it.

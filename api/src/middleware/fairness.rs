@@ -41,9 +41,9 @@ pub(crate) struct Fairness {
     steps: FairShare,
     demands: Mutex<BTreeMap<Requester, Demand>>,
     /// Turns for filtering the events of tails.
-    pub(crate) tails: Turns,
+    pub(crate) tails: WorkQueue,
     /// Turns for reading and checking documents, one of which can take hundreds of megabytes.
-    pub(crate) checks: Turns,
+    pub(crate) checks: WorkQueue,
 }
 
 /// The time that a client's steps have taken in the current period.
@@ -61,8 +61,8 @@ impl Fairness {
             request_bytes: FairShare::new(REQUESTS_HELD_BYTES_MAX),
             steps: FairShare::new(half_of_cores),
             demands: Mutex::default(),
-            tails: Turns(FairShare::new(half_of_cores)),
-            checks: Turns(FairShare::new(1)),
+            tails: WorkQueue(FairShare::new(half_of_cores)),
+            checks: WorkQueue(FairShare::new(1)),
         }
     }
 
@@ -162,9 +162,9 @@ impl OpenRequest {
 
 /// Limits how much work of one kind a client has under way.
 #[derive(Clone)]
-pub(crate) struct Turns(FairShare);
+pub(crate) struct WorkQueue(FairShare);
 
-impl Turns {
+impl WorkQueue {
     /// Runs `work` in the current requester's turn. If the future is dropped before that, the work never begins.
     ///
     /// It is a task of its own, so it keeps the turn until it ends, and no longer: also if the client leaves or stalls.

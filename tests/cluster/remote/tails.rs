@@ -9,7 +9,11 @@ use super::{EDGE, events, wait_for, wait_until_held};
 
 /// Returns the lines of a tail until it has been open for a minute.
 fn tail(site: &Site, parameter: &str) -> impl Iterator<Item = Value> + use<> {
-    let request = ureq::get(format!("{}/v1/tail?q=level:error&cursors=true&{parameter}", site.node().url));
+    tail_of(site, "level:error", parameter)
+}
+
+fn tail_of(site: &Site, query: &str, parameter: &str) -> impl Iterator<Item = Value> + use<> {
+    let request = ureq::get(format!("{}/v1/tail?q={query}&cursors=true&{parameter}", site.node().url));
     let response = request.config().timeout_global(Some(std::time::Duration::from_secs(60))).build().call();
     let lines = BufReader::new(response.expect("the tail opens").into_body().into_reader()).lines();
     lines.map_while(Result::ok).filter_map(|line| serde_json::from_str(&line).ok())
@@ -45,4 +49,19 @@ fn a_tail_resumes_with_the_events_that_a_small_node_has_dropped_meanwhile() {
 
     let resumed = tail(&cluster.sites[1], &format!("cursor={cursor}"));
     assert_eq!(resumed.filter_map(|line| line["n"].as_u64()).take(2).collect::<Vec<_>>(), [3, 7]);
+}
+
+#[test]
+fn a_gap_is_reported_once_although_the_events_before_it_are_sent_in_parts() {
+    let mut cluster = Cluster::asking_members(&[("full", ""), ("edge", EDGE)]);
+    let cursor = tail(&cluster.sites[1], "").find_map(|line| line["_cursor"].as_str().map(str::to_owned)).unwrap();
+    cluster.sites[1].client().ingest(&events(0..200));
+    cluster.sites[0].client().ingest(&events(200..208));
+    wait_for(&cluster, 208);
+    cluster.sites[0].stop();
+
+    let widened = format!("*%7Cformat+'{}'+as+wide", "%3Cmessage%3E".repeat(1_000));
+    let lines = tail_of(&cluster.sites[1], &widened, &format!("cursor={cursor}"));
+    let gaps = lines.take_while(|line| line["n"] != 199).filter_map(|line| line["_skipped"].as_u64());
+    assert_eq!(gaps.collect::<Vec<_>>(), [8]);
 }

@@ -13,8 +13,8 @@ use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 use vigil_backend::{
-    Backend, MissingKind, Portion, QueryAnswer, QueryRequest, TailBatch, TailOrder, TailReceiver, requester,
-    run_blocking,
+    Backend, Boxed, MissingKind, Portion, QueryAnswer, QueryRequest, TailBatch, TailOrder, TailReceiver, TailStep,
+    requester, run_blocking,
 };
 use vigil_index::Requester;
 use vigil_index::limits::{ANSWER_BYTES_MAX, ANSWER_ROWS_MAX};
@@ -30,7 +30,7 @@ use crate::app::App;
 use crate::auth::authenticate::AccessRecheck;
 use crate::http::failure::Failure;
 use crate::limits::TAIL_CATCH_UP_BYTES;
-use crate::middleware::fairness::Turns;
+use crate::middleware::fairness::WorkQueue;
 use crate::routes::query::{Deadline, Pager, incomplete, run};
 
 const SHORTER_PAST: &str = "start at a later time, or narrow the query";
@@ -47,7 +47,7 @@ pub(super) struct Follower {
     backend: Weak<dyn Backend>,
     filter: Arc<BatchFilter>,
     client: Requester,
-    turns: Turns,
+    queue: WorkQueue,
     /// The reference point for relative times.
     reference_time: Timestamp,
     writer: Arc<Writer>,
@@ -62,6 +62,8 @@ pub(super) struct Follower {
     polled: Option<Arc<PermittedQuery>>,
     /// Set while a resumed tail catches up on bodies that this node may have dropped since.
     resuming: Option<Arc<PermittedQuery>>,
+    /// A step of which only a part was sent. Asking for the rest again would report its gaps twice.
+    unfinished: Option<TailStep>,
     /// Initial output: the start cursor or the rows from before the tail started.
     first: Option<Bytes>,
     /// When output was last sent.
@@ -84,7 +86,7 @@ impl Follower {
             backend: Arc::downgrade(&app.backend),
             filter: Arc::new(BatchFilter { rows: lens, class }),
             client: requester::current(),
-            turns: app.fairness.tails.clone(),
+            queue: app.fairness.tails.clone(),
             reference_time,
             writer: Arc::new(Writer { format, node: status.node }),
             receiver,
@@ -93,6 +95,7 @@ impl Follower {
             behind: false,
             polled: None,
             resuming: None,
+            unfinished: None,
             first: None,
             spoke: Instant::now(),
             heartbeat: app.options.heartbeat,
@@ -245,7 +248,10 @@ impl Follower {
     /// Returns the output for the next blocks, wherever their events are, or a heartbeat if there is none for long.
     async fn poll(&mut self, permitted: Arc<PermittedQuery>, order: TailOrder) -> Option<Bytes> {
         let floor = self.passed.floor();
-        let requested = self.backend.upgrade()?.search().tail_step(permitted, order, floor, TAIL_CATCH_UP_BYTES);
+        let requested: Boxed<'static, _> = match self.unfinished.take() {
+            Some(step) => Box::pin(std::future::ready(Ok(step))),
+            None => self.backend.upgrade()?.search().tail_step(permitted, order, floor, TAIL_CATCH_UP_BYTES),
+        };
         let step = tokio::select! {
             biased;
             () = self.stop.stopped() => return None,
@@ -258,7 +264,8 @@ impl Follower {
         }
         let mut out = Vec::new();
         self.report_skipped(step.skipped, &mut out);
-        if self.show(step.batches, &mut out).await? == Shown::Part {
+        if self.show(step.batches.clone(), &mut out).await? == Shown::Part {
+            self.unfinished = Some(TailStep { skipped: 0, ..step });
             return Some(Bytes::from(out));
         }
         if step.local_seq > floor {
@@ -390,7 +397,7 @@ impl Follower {
         };
         let (shown, passed, text) = tokio::select! {
             () = self.stop.stopped() => return None,
-            done = self.turns.run(async { run_blocking(work).await }) => done.ok()?.ok()?,
+            done = self.queue.run(async { run_blocking(work).await }) => done.ok()?.ok()?,
         };
         self.passed = passed;
         *out = text;
