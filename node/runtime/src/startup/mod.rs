@@ -112,6 +112,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         logging: logging::control(),
         ..HttpOptions::default()
     };
+    crate::node::documents::crash_guard::open(&settings.data_dir);
     let node = threads::start(opened, settings.clone(), network)?;
     node.alert_state.own_url.get_or_init(|| started.link_base());
     let backend: Arc<dyn Backend> = node.live.clone();

@@ -11,13 +11,14 @@ use std::time::Duration;
 use parking_lot::{Mutex, RwLock};
 use vigil_respond::Settings;
 use vigil_respond::channel::Receivers;
-use vigil_respond::routing::{Part, Replicated, Routing};
+use vigil_respond::routing::{Part, Problem, Replicated, Routing};
 use vigil_settings::Alerts;
 
 pub(crate) use self::runner::runners;
 pub(crate) use self::source::Source;
 use crate::base::clock;
 use crate::base::clock::Instant;
+use crate::node::documents::crash_guard;
 
 /// How long the previous routing stays in force while parts of the next are unreadable, as on a member that has just
 /// joined. Half a set of documents would page the wrong people, but one that stays unreadable must not stop the others.
@@ -45,6 +46,24 @@ struct Current {
     version: u64,
     routing: Arc<Routing>,
     unreadable_since: Option<Instant>,
+}
+
+/// Adds the documents to the routing of the file. Each is first read alone, so that a crash has one culprit.
+fn compose(file: &Routing, mut replicated: Replicated) -> Routing {
+    let now = clock::now();
+    let mut set_aside = Vec::new();
+    for (part, texts) in &mut replicated.documents {
+        texts.retain(|id, text| {
+            let mut alone = Replicated::default();
+            alone.documents.entry(*part).or_default().insert(id.clone(), text.clone());
+            let Err(why) = crash_guard::read(part.name(), text, || file.clone().with(&alone, now)) else { return true };
+            set_aside.push(Problem { part: *part, id: id.clone(), message: why.to_string() });
+            false
+        });
+    }
+    let mut routing = file.clone().with(&replicated, now);
+    routing.problems.extend(set_aside);
+    routing
 }
 
 impl Alerting {
@@ -96,7 +115,7 @@ impl Alerting {
 
     fn publish(&self, inputs: &Inputs) {
         let (Some(file), Some(replicated)) = (&inputs.file, &inputs.replicated) else { return };
-        let routing = Arc::new(file.clone().with(replicated, clock::now()));
+        let routing = Arc::new(compose(file, replicated.clone()));
         let new_problems = routing.problems.difference(&self.routing().problems).count();
         if new_problems > 0 {
             tracing::warn!(new_problems, "some notifications may not arrive; see: vigil oncall check");

@@ -6,9 +6,11 @@ use std::sync::Arc;
 use vigil_detect::{Heading, Refused, Rule};
 use vigil_metrics::rules::Group;
 use vigil_model::Hash;
+use vigil_model::tree::Place;
 
 use super::newer_durations::has_newer_duration;
-use super::reading::{ReadRules, read_rules};
+use super::reading::{ReadRules, read_stored_rules};
+use crate::node::documents::crash_guard::{self, SetAside, is_set_aside};
 use crate::node::documents::{Latest, Listing};
 
 const SET_DOMAIN: &str = "vigil rules in force v1";
@@ -39,7 +41,9 @@ pub(super) struct Entry {
 
 impl Entry {
     fn of(latest: &Arc<Latest>) -> Entry {
-        Entry { latest: latest.clone(), heading: Heading::of(latest.describing_text()) }
+        let text = latest.describing_text();
+        let heading = crash_guard::read("heading", text, || Heading::of(text)).unwrap_or_default();
+        Entry { latest: latest.clone(), heading }
     }
 
     /// Returns the active version.
@@ -47,14 +51,18 @@ impl Entry {
         self.latest.active.as_ref().map(|version| version.id)
     }
 
-    /// Returns the text of the active version.
+    /// Returns the text of the active version, unless it crashes the parser.
     pub(super) fn active_text(&self) -> Option<&str> {
-        self.latest.active.as_ref().map(|version| version.text.as_str())
+        self.latest.active.as_ref().map(|version| version.text.as_str()).filter(|text| !is_set_aside(text))
     }
 
-    /// Returns the latest texts, excluding deletions.
+    /// Returns the latest texts, excluding deletions and those that crash the parser.
     pub(super) fn latest_texts(&self) -> impl Iterator<Item = &str> {
-        self.latest.heads.iter().map(|version| version.text.as_str()).filter(|text| !text.is_empty())
+        self.latest
+            .heads
+            .iter()
+            .map(|version| version.text.as_str())
+            .filter(|text| !text.is_empty() && !is_set_aside(text))
     }
 }
 
@@ -103,9 +111,26 @@ fn set(entries: &BTreeMap<String, Arc<Entry>>) -> Hash {
 
 /// Parses all texts together, because a correlation refers to rules in other texts.
 fn read(entries: &BTreeMap<String, Arc<Entry>>, set: Hash) -> (ActiveRules, Arc<BTreeMap<String, Vec<Refused>>>) {
-    let texts = entries.iter().filter_map(|(name, entry)| Some((name.as_str(), entry.active_text()?)));
-    let with_newer_duration = texts.clone().find(|(_, text)| has_newer_duration(text)).map(|(name, _)| name.to_owned());
-    let ReadRules { rules, groups, refused, load, .. } = read_rules(texts);
+    let texts: BTreeMap<&str, &str> =
+        entries.iter().filter_map(|(name, entry)| Some((name.as_str(), entry.active_text()?))).collect();
+    let ReadRules { rules, groups, mut refused, load, .. } = read_stored_rules(&texts);
+    if texts.values().any(|text| is_set_aside(text)) {
+        // One has just panicked, and may have left a part of its rules behind.
+        return read(entries, set);
+    }
+    let with_newer_duration = entries
+        .iter()
+        .find(|(_, entry)| entry.active_text().is_some_and(has_newer_duration))
+        .map(|(name, _)| name.clone());
+    for (name, entry) in entries {
+        if entry.active().is_some() && entry.active_text().is_none() {
+            refused.push(Refused {
+                text: name.clone(),
+                at: Place { line: 1, column: 1 },
+                message: SetAside.to_string(),
+            });
+        }
+    }
     let mut problems: BTreeMap<String, Vec<Refused>> = BTreeMap::new();
     for fault in refused {
         tracing::warn!(%fault, "a rule in force is not used");

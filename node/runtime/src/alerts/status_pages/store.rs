@@ -26,6 +26,7 @@ use crate::base::worker::{Next, Outcome, Plan, Worker};
 use crate::node::access::accounts::Accounts;
 use crate::node::documents::Listing;
 use crate::node::documents::control_log::ControlLog;
+use crate::node::documents::crash_guard;
 
 /// The prefixes of the topics. `secret-` keeps a value out of the reports on accounts.
 const POST: &str = "secret-status-post.";
@@ -145,9 +146,9 @@ impl Store {
             if latest.is_deleted() {
                 stored.catalog.deleted.insert(id.clone(), latest.edited.at);
             } else if let Some(version) = &latest.active {
-                match Page::from_json(&KIND.content(&version.text)) {
-                    Ok(page) => drop(stored.catalog.pages.insert(id.clone(), page)),
-                    Err(_) => stored.unreadable_pages.push(id.clone()),
+                match crash_guard::read("page", &version.text, || Page::from_json(&KIND.content(&version.text))) {
+                    Ok(Ok(page)) => drop(stored.catalog.pages.insert(id.clone(), page)),
+                    Ok(Err(_)) | Err(_) => stored.unreadable_pages.push(id.clone()),
                 }
             }
         }

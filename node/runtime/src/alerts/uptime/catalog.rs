@@ -11,7 +11,7 @@ use vigil_model::Timestamp;
 use vigil_uptime::{Check, CheckError, Task};
 
 use super::Uptime;
-use crate::node::documents::{Latest, Runner};
+use crate::node::documents::{Latest, Runner, crash_guard};
 
 /// The checks that are not deleted.
 #[derive(Default)]
@@ -56,8 +56,10 @@ pub(super) fn spares_edge_nodes(check: &Check) -> bool {
 impl Entry {
     fn read(latest: &Arc<Latest>) -> Option<Entry> {
         let version = latest.active.as_ref().or(latest.candidates.first()).filter(|it| !it.text.is_empty())?;
+        let check = crash_guard::read("check", &version.text, || Check::from_json(&KIND.content(&version.text)))
+            .unwrap_or_else(|why| Err(CheckError { key: String::new(), message: why.to_string() }));
         Some(Entry {
-            check: Check::from_json(&KIND.content(&version.text)).map(Arc::new),
+            check: check.map(Arc::new),
             is_active: latest.active.is_some(),
             since: latest.activated.unwrap_or(version.authorship.at),
             read_from: latest.clone(),

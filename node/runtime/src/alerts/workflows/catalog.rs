@@ -7,11 +7,11 @@ use parking_lot::Mutex;
 use vigil_backend::{Boxed, ClusterFailure, DocumentValidation, RuleFault};
 use vigil_crdt::control::Control;
 use vigil_documents::kinds;
-use vigil_model::tree::Fault;
+use vigil_model::tree::{Fault, Place};
 use vigil_workflows::{Active, Catalog, Workflow};
 
 use super::Workflows;
-use crate::node::documents::Runner;
+use crate::node::documents::{Runner, crash_guard};
 
 /// The catalog, with the control state that it was read at. Every change of a document changes that state.
 #[derive(Default)]
@@ -44,7 +44,7 @@ impl Workflows {
             let Some(version) = &latest.active else { continue };
             let parsed = match known.get(id).filter(|it| it.workflow.source == version.text) {
                 Some(unchanged) => Ok(unchanged.workflow.clone()),
-                None => Workflow::parse(&version.text).map(Arc::new),
+                None => parse_stored(&version.text).map(Arc::new),
             };
             match parsed {
                 Ok(workflow) => active.push(Active { id: id.clone(), workflow, since: version.authorship.at }),
@@ -63,6 +63,11 @@ impl Workflows {
         let of_steps = active.workflow.obstacles(&self.routing()).into_iter().map(|fault| fault.message);
         of_thresholds.into_iter().chain(of_steps).collect()
     }
+}
+
+fn parse_stored(text: &str) -> Result<Workflow, Vec<Fault>> {
+    crash_guard::read("workflow", text, || Workflow::parse(text))
+        .map_err(|why| vec![Fault { at: Place { line: 1, column: 1 }, message: why.to_string() }])?
 }
 
 pub(super) fn describe(faults: &[Fault]) -> String {

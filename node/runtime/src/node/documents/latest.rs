@@ -10,7 +10,7 @@ use vigil_crdt_automerge::{Document, EditError, Structure, Version};
 use vigil_documents::{Kind, Schema};
 use vigil_model::{Hash, Timestamp};
 
-use super::parts;
+use super::{crash_guard, parts};
 
 /// The versions and activations of a document: all of them, or only a [`Latest::excerpt`].
 #[derive(Debug, Default)]
@@ -131,7 +131,8 @@ impl Latest {
             title: String::new(),
             edited,
         };
-        latest.title = kind.title(latest.describing_text());
+        let text = latest.describing_text();
+        latest.title = crash_guard::read("title", text, || kind.title(text)).unwrap_or_default();
         Some(latest)
     }
 
@@ -216,8 +217,11 @@ fn merge(kind: &Kind, document: &Document, candidates: &mut [Version]) -> Vec<St
     let Some(merged) = merge(document.heads()) else { return whole_document() };
     if merged.conflicts.is_empty() {
         let is_usable = |text: &str| kind.check_usable(text).is_ok();
-        let breaks_it = !is_usable(&merged.text) && candidates.iter().all(|candidate| is_usable(&candidate.text));
-        if breaks_it || kind.text_to_store(&kind.content(&merged.text)).is_err() {
+        let is_invalid = || {
+            let breaks_it = !is_usable(&merged.text) && candidates.iter().all(|candidate| is_usable(&candidate.text));
+            breaks_it || kind.text_to_store(&kind.content(&merged.text)).is_err()
+        };
+        if crash_guard::read("merge", &merged.text, is_invalid).unwrap_or(true) {
             return whole_document();
         }
         candidates.iter_mut().for_each(|candidate| candidate.text.clone_from(&merged.text));

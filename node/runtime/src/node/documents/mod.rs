@@ -4,6 +4,7 @@
 //! in memory is [`Latest`], which is enough to show, save and delete it. Its [`History`] is read for one operation only.
 
 pub(crate) mod control_log;
+pub(crate) mod crash_guard;
 mod erasable;
 mod latest;
 mod merging;
