@@ -221,6 +221,8 @@ export type Archive = {
   bytes: number;
   /** Number of objects that this process found not to match their listing. */
   damaged: number;
+  /** Present if new objects are encrypted. */
+  encryption?: ArchiveEncryption;
   /** Number of events in them. */
   events: number;
   /** Number of failed cold storage operations of this process. */
@@ -241,6 +243,16 @@ export type Archive = {
   to_restore?: string[];
   /** Bytes uploaded since the process started. */
   uploaded: number;
+};
+
+/** The encryption of cold storage. */
+export type ArchiveEncryption = {
+  /** The id of the archive key for new objects; absent if the next upload makes a new key. */
+  key_id?: string;
+  /** Number of listed objects that lie unencrypted in this node's store; absent until they are counted. */
+  plain_objects?: number;
+  /** The public half of the recovery key for new objects, in hexadecimal. */
+  recovery_key: string;
 };
 
 /** One object: the bodies of one class from consecutive blocks. */
@@ -1195,6 +1207,14 @@ export type Durable = {
   peers_asked?: number;
   peers_reached?: number;
   reached: number;
+};
+
+/** `POST /v1/archive/encrypt` */
+export type EncryptArchive = {
+  /** The public half of the recovery key: an Ed25519 key in hexadecimal. */
+  recovery_key: string;
+  /** Whether it may take the place of another recovery key. Existing objects still need that one. */
+  replace?: boolean;
 };
 
 /** Response of `DELETE /v1/users/{user}`. */
@@ -2432,6 +2452,8 @@ export type Me = {
   groups: string[];
   /** How the user signed in. */
   method: string;
+  /** Whether those allow reading rules, schedules and other shared documents. */
+  reads_documents: boolean;
   user: User;
 };
 
@@ -3866,12 +3888,16 @@ export type SecondFactors = {
 
 /** The facts about one node that the hardening checklist asks for. */
 export type SecurityStatus = {
+  /** The setting `fleet.enabled`. */
+  accepts_fleet_settings: boolean;
   /** Whether `storage.encryption.key_file` is set. */
   encrypted: boolean;
   /** Whether the API listens only on loopback. */
   loopback: boolean;
   /** The setting `accounts.max_offline`, in seconds. */
   max_offline_s: number | null;
+  /** The plugins, which run as the node's user. */
+  plugins: string[];
   /** The setting `web.public_url`. */
   public_url: string | null;
   /** Whether local programs need a token or an account too. */
@@ -3880,8 +3906,12 @@ export type SecurityStatus = {
   runs_as_root: boolean;
   /** Whether `accounts.second_factor` is `required`. */
   second_factor_required: boolean;
+  /** The names in `alerts.secrets` that may be sent to any path of a host. */
+  secrets_without_path: string[];
   /** Whether the API is served over TLS. */
   tls: boolean;
+  /** The sources that do not scrub. */
+  unscrubbed_sources: string[];
 };
 
 /** The link to `vigil-sensor`. `connecting`: The node waits for its first report. `connected`: It delivers. `absent`: It does not run or answer, so the node polls. `off`: The settings do without it. */
@@ -4559,6 +4589,8 @@ export type TokenStatus = {
   state: TokenState;
   /** Present if the scope may be wider or narrower than intended. */
   warning?: string;
+  /** Classes that it may write. Earlier releases do not say. */
+  writable?: string[];
 };
 
 /** Response of `GET /v1/tokens`. */
