@@ -236,3 +236,24 @@ fn a_good_event_overtakes_those_of_another_sender_that_crash_the_plugin() {
     assert_eq!(node.site.client().count("seen:yes"), 1);
     node.site.kill();
 }
+
+#[test]
+fn a_full_quarantine_holds_back_only_the_connection_with_the_failing_event() {
+    let mut node = Configured::new();
+    let port = free_port();
+    let sources = format!("sources: {{socket: {{listen: 'tcp://127.0.0.1:{port}', format: ndjson}}}}");
+    let settings = unruly(&format!("pipeline: [plugin: unruly]\n{sources}"));
+    node.configure(&settings.replace("timeout:", "quarantine: PLACE/aside, timeout:"));
+    fs::File::create(node.path("aside")).unwrap().set_len(64 << 20).unwrap();
+    node.site.start();
+    let send = |line: &[u8]| TcpStream::connect(("127.0.0.1", port)).unwrap().write_all(line).unwrap();
+    send(b"{\"do\":\"reject\"}\n");
+    node.site.wait("the event is held", |_| node.get("/v1/plugins")["plugins"][0]["problem"].is_string());
+
+    send(b"{\"do\":\"nothing\"}\n");
+    node.site.client().ingest(r#"{"do":"nothing"}"#);
+    wait_count(&node, "seen:yes", 2);
+    assert_eq!(node.site.client().count("plugin.name:unruly"), 0);
+    fs::remove_file(node.path("aside")).unwrap();
+    wait_count(&node, "plugin.name:unruly", 1);
+}
