@@ -173,6 +173,18 @@ fn old_events_move_to_a_bucket() {
 }
 
 #[test]
+fn old_events_move_to_an_encrypted_bucket() {
+    let server = Server::moto("http", &[]);
+    server.owner(&["make"]);
+    let place = place();
+    let node = server.node(place.path(), "s3://logs/of/vigil", AT_ONCE, &KEYS);
+    let key = place.path().join("recovery.key");
+    assert!(node.command(&["archive", "encrypt", "--recovery-key", &key.to_string_lossy()]).status.success());
+    node.check_all_operations();
+    assert_eq!(node.status()["encryption"]["plain_objects"], 0);
+}
+
+#[test]
 fn the_keys_and_the_region_come_from_a_profile() {
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/servers");
     let servers = PathBuf::from(text(&succeed(Command::new(script).arg("s3"), "scripts/servers").stdout).trim());
