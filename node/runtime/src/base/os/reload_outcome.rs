@@ -59,7 +59,7 @@ impl ReloadRequest {
 
     /// Returns the node's answer, once there is one.
     pub fn outcome(&self) -> Option<ReloadOutcome> {
-        ReloadOutcome::ALL.into_iter().find(|outcome| self.path_after(*outcome).exists())
+        ReloadOutcome::ALL.into_iter().find(|outcome| self.path_after(*outcome).is_file())
     }
 
     /// Removes the request or its answer. An empty file that stays does no harm.
