@@ -110,6 +110,21 @@ fn late_events_are_erased_where_the_requester_does_not_see_them() {
     hq.wait("the late events go", |site| site.client().count("*") == 3);
 }
 
+#[test]
+fn late_events_are_erased_on_a_member_that_joins_after_the_search() {
+    let blind = "peers: {classes: none}\n";
+    let mut cluster = Cluster::with_settings(&[("hq", blind), ("shop", blind)]);
+    let answer = erase(&cluster.sites[0], &json!({ "where": filter(), "reason": "request 17" }));
+    wait_all_done(&cluster.sites[0], answer["request"].as_str().expect("a request"));
+    cluster.sites[1].stop();
+
+    cluster.join_with_settings("new", "");
+    let new = &cluster.sites[2];
+    new.client().ingest(&(dated_events(0..7, WHO, 0) + &dated_events(0..3, "other", 0)));
+    new.wait("the late events go", |site| site.client().count("*") == 3);
+    assert_eq!(files_with(&new.dir.join("privacy"), WHO), Vec::<PathBuf>::new(), "it keeps the filter encrypted");
+}
+
 fn archive_settings(store: &Path) -> String {
     format!("archive: {{to: 'file://{}', after: 1s, keep_local: 1s}}\n", store.display())
 }

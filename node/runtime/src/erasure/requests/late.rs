@@ -19,6 +19,7 @@ use vigil_query::{Query, TimeRange};
 use super::Privacy;
 use super::error::SearchError;
 use super::matches::Matches;
+use super::missed_filters::{Answered, SharedFilter};
 use super::schedule::{Schedule, Search, event_times};
 use crate::base::clock;
 use crate::base::clock::Instant;
@@ -46,7 +47,7 @@ pub(super) struct LateFilter {
     reason: String,
     /// Unix nanoseconds.
     until_ns: i64,
-    /// Set if another member took the request. `filter` is then empty in the file.
+    /// Set once it was sent to all members. If another member took the request, `filter` is empty in the file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     encrypted: Option<EncryptedFilter>,
 }
@@ -87,6 +88,17 @@ impl LateFilter {
         notes.write(&path(notes, request), &text)
     }
 
+    /// Keeps a filter that came with a search. The requester only adds the encrypted form, to pass it on later.
+    pub(super) fn keep_received(self, notes: &Notes, request: &RequestId) -> Result<(), RunError> {
+        match read(notes, &path(notes, request)) {
+            None => self.keep(notes, request),
+            Some(own) if own.encrypted.is_none() => {
+                LateFilter { encrypted: self.encrypted, ..own }.keep(notes, request)
+            }
+            Some(_) => Ok(()),
+        }
+    }
+
     /// Deletes the filter of a request, if there is one.
     pub(super) fn forget(notes: &Notes, request: &RequestId) {
         let path = path(notes, request);
@@ -122,12 +134,22 @@ fn all(notes: &Notes) -> Vec<(RequestId, LateFilter)> {
     let of = |path: &PathBuf| {
         let request = request_of(path)?;
         let mut late = read(notes, path)?;
-        if let Some(encrypted) = &late.encrypted {
+        if late.filter.is_empty()
+            && let Some(encrypted) = &late.encrypted
+        {
             late.filter = encrypted.decrypt(&request)?.filter;
         }
         Some((request, late))
     };
     notes.files().iter().filter_map(of).collect()
+}
+
+/// Returns the stored filters that were sent to all members.
+pub(super) fn shared(notes: &Notes) -> Vec<SharedFilter> {
+    let of = |(request, late): (RequestId, LateFilter)| {
+        Some(SharedFilter { request: request.0, encrypted: late.encrypted?, classes: late.classes })
+    };
+    all(notes).into_iter().filter_map(of).collect()
 }
 
 /// Returns the query of a single filter or, for several, a query that matches at least what each does.
@@ -148,16 +170,18 @@ fn reason_prefix(first: &RequestId) -> String {
 /// Searches periodically until the node stops.
 pub(crate) fn watch_late_events(privacy: Arc<Privacy>, tasks: &Tasks) {
     let plan = Plan::new("late-events").start_after(EVERY).long_rounds();
-    tasks.worker(plan, Watcher { privacy, schedule: Schedule::default() });
+    tasks.worker(plan, Watcher { privacy, schedule: Schedule::default(), answered: Answered::new() });
 }
 
 struct Watcher {
     privacy: Arc<Privacy>,
     schedule: Schedule,
+    answered: Answered,
 }
 
 impl Worker for Watcher {
     async fn round(&mut self) -> Outcome {
+        self.privacy.fetch_missed_filters(&mut self.answered).await;
         self.privacy.search_due(&mut self.schedule).await;
         // Searches may be slow, so a whole pause follows them.
         Ok(if self.schedule.is_empty() { Next::Poll(EVERY) } else { Next::After(EVERY) })

@@ -7,6 +7,7 @@ mod error;
 mod find;
 mod late;
 mod matches;
+mod missed_filters;
 mod orphans;
 mod progress;
 mod quarantines;
@@ -96,6 +97,7 @@ impl Privacy {
             settings: foundation.settings.privacy.clone(),
         });
         privacy.serve_site_finds();
+        privacy.serve_missed_filters();
         privacy
     }
 

@@ -257,8 +257,7 @@ impl Privacy {
         };
         let filter = encrypted.decrypt(request)?;
         if let Some(late) = LateFilter::of_search(&filter, encrypted, search.classes)
-            && LateFilter::until(&self.notes, request).is_none()
-            && let Err(error) = late.keep(&self.notes, request)
+            && let Err(error) = late.keep_received(&self.notes, request)
         {
             tracing::debug!(%request, %error, "cannot keep the filter for late events; retrying");
         }
