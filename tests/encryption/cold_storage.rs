@@ -271,6 +271,7 @@ fn an_earlier_release_prevents_encryption_or_is_named(release: Release) {
     cluster.sites[1].stop();
     cluster.sites[0].restart_with_settings(&store.settings());
     assert!(refusal(&cluster.sites[0]).contains("released has not connected"));
+    assert!(std::fs::metadata(store.path("key")).is_err(), "a refused key is not left behind");
 
     let mut cluster = Cluster::with_settings(&[("hq", &store.settings())]);
     store.encrypt(&cluster.sites[0]);

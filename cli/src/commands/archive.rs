@@ -72,13 +72,21 @@ pub(super) fn run(context: &Context, args: &ArchiveArgs) -> Result<Exit, Failure
 
 fn encrypt(context: &Context, key_file: &Path, replace: bool) -> Result<Exit, Failure> {
     let client = context.client()?;
-    // The file stays if the request fails, because the node may have acted on it.
-    if recovery_key::create_if_missing(key_file)? {
-        context.style.note(&format!("wrote a new recovery key to {}; keep it offline", key_file.display()));
-    }
+    let is_new = recovery_key::create_if_missing(key_file)?;
     let public = Hash(recovery_key::read(key_file)?.verifying_key().to_bytes()).to_hex();
     let order = EncryptArchive { recovery_key: public, replace };
-    let bytes = client.post_json("/v1/archive/encrypt", &[], &order)?;
+    let answer = client.post_json("/v1/archive/encrypt", &[], &order);
+    // After any other failure the file stays, because the node may have acted on it.
+    let is_refused = answer
+        .as_ref()
+        .is_err_and(|failure| ["already_encrypted", "outdated_members"].contains(&failure.code.as_str()));
+    if is_new && is_refused {
+        // It could be mistaken for the key in use.
+        std::fs::remove_file(key_file)?;
+    } else if is_new {
+        context.style.note(&format!("wrote a new recovery key to {}; keep it offline", key_file.display()));
+    }
+    let bytes = answer?;
     if context.style.json {
         print_json(&bytes)?;
         return Ok(Exit::Ok);

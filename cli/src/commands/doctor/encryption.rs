@@ -38,7 +38,8 @@ pub(super) fn check(client: &Client, status: &Status) -> Vec<Finding> {
     findings
 }
 
-fn cold_storage(archive: &TierStatus) -> Finding {
+/// Judges this node's cold storage, which must be set up.
+pub(super) fn cold_storage(archive: &TierStatus) -> Finding {
     let place = format!("cold storage ({})", archive.to);
     let Some(encryption) = &archive.encryption else {
         let detail = format!("events are readable without this node's key in {place}");

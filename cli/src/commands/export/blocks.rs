@@ -56,6 +56,9 @@ pub(super) fn read(
         import::read(context, &path, &recovery_keys, &mut |frame| choice.take(frame, &mut seen, &mut series, spool))?;
     }
     series.note().iter().for_each(|note| context.style.note(note));
+    if paths.iter().any(|path| path.is_dir()) {
+        context.style.note("only a node knows which objects there should be, so a missing file goes unnoticed here");
+    }
     Ok(refused)
 }
 

@@ -188,7 +188,8 @@ pub(super) fn check(client: &Client, status: Status) -> Vec<Finding> {
     findings.extend(warning_about("proxy", "these take plain HTTP from the network behind it", &proxied, fix));
     findings.extend(RISKS.iter().filter_map(|risk| risk.judge(&nodes)));
     for name in names(&nodes, |node| node.security.is_none()) {
-        let fix = "upgrade and connect it, and run this on a full member";
+        let fix = "upgrade and connect it, and run this on a full member; an earlier release shows auditors the log \
+                   rows in audit events, and lets classes limit no writing";
         findings.push(Finding::unchecked("member", format!("{name} has not told its settings"), fix));
     }
     findings.extend(of_cluster);

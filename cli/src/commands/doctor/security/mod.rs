@@ -6,6 +6,7 @@ mod credentials;
 mod members;
 
 use serde::de::DeserializeOwned;
+use vigil_backend::TierStatus;
 use vigil_client::{Client, Failure, read_list};
 
 use super::Finding;
@@ -36,6 +37,11 @@ pub(super) fn check(client: &Client) -> Result<Vec<Finding>, Failure> {
     let status = status::parse(&client.fetch("/v1/status", &[])?)?;
     let mut findings = members::check(client, status);
     findings.extend(credentials::check(client));
+    match client.fetch_json::<TierStatus>("/v1/archive", &[]) {
+        Ok(archive) if archive.to.is_empty() => {}
+        Ok(archive) => findings.push(super::encryption::cold_storage(&archive)),
+        Err(failure) => findings.push(unanswered("cold storage", &failure)),
+    }
     findings.extend(BEYOND_THE_NODES.map(|(check, question, fix)| Finding::unchecked(check, question, fix)));
     Ok(findings)
 }
