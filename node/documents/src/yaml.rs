@@ -5,6 +5,8 @@ use vigil_model::tree::Place;
 
 use crate::Problem;
 
+/// YAML wants a `?` before a longer key.
+const IMPLICIT_KEY_BYTES_MAX: usize = 1024;
 /// Bytes of a text with one document: four times the largest that is stored as JSON.
 const ONE_DOCUMENT_BYTES_MAX: usize = 1024 * 1024;
 /// Estimated memory of a parsed stream.
@@ -64,7 +66,11 @@ fn lines(value: &Value) -> Vec<String> {
 }
 
 fn field(key: &str, value: &Value) -> Vec<String> {
-    let key = string(key) + ":";
+    let key = string(key);
+    if key.len() >= IMPLICIT_KEY_BYTES_MAX {
+        return [format!("? {key}")].into_iter().chain(after(":", lines(value))).collect();
+    }
+    let key = key + ":";
     if is_nested(value) {
         [key].into_iter().chain(lines(value).into_iter().map(indent)).collect()
     } else {

@@ -251,7 +251,9 @@ impl<'s> Tag<'s> {
     }
 
     fn filter(&mut self) -> Option<()> {
-        let name = self.name()?;
+        let start = self.at;
+        let name = self.dotted_name()?;
+        self.written[start..self.at].fill(String::new());
         if self.peek(0) != "(" {
             self.written[self.at - 1] = format!("{APPLY}('{name}')");
             return Some(());
@@ -263,7 +265,7 @@ impl<'s> Tag<'s> {
 
     fn test(&mut self) -> Option<()> {
         self.eat(&["not"]);
-        self.name()?;
+        self.dotted_name()?;
         match self.peek(0) {
             "(" => self.brackets()?,
             "and" | "or" | "else" | "is" => {}
@@ -312,6 +314,15 @@ impl<'s> Tag<'s> {
 
     fn name(&mut self) -> Option<&'s str> {
         Some(self.advance()).filter(|token| is_name(token))
+    }
+
+    /// Reads the name of a filter or a test.
+    fn dotted_name(&mut self) -> Option<String> {
+        let mut parts = vec![self.name()?];
+        while self.eat(&["."]) {
+            parts.push(self.name()?);
+        }
+        Some(parts.join("."))
     }
 
     /// Skips the names that a statement assigns to.

@@ -349,7 +349,11 @@ impl Pair {
         let mut end = secret.end;
         let mut words = 0;
         while words < PHRASE_WORDS_MAX && byte_at(text, end) == b' ' {
-            let word_end = run_end(text, end + 1, 32, |byte| is_letter(byte) || b"0123456789!#$%".contains(&byte));
+            let mut word_end = run_end(text, end + 1, 32, |byte| is_letter(byte) || b"0123456789!#$%".contains(&byte));
+            // An apostrophe within a word closes no string.
+            if word_end > end + 1 && byte_at(text, word_end) == b'\'' && is_letter(byte_at(text, word_end + 1)) {
+                word_end = run_end(text, word_end + 1, 32, is_letter);
+            }
             let word = &text[end + 1..word_end];
             let is_whole = match byte_at(text, word_end) {
                 b'.' => byte_at(text, word_end + 1).is_ascii_whitespace(),
