@@ -1,71 +1,85 @@
 //! `cargo xtask fuzz`: fuzzes the parsers.
 
+use std::fs::{self, File};
+use std::path::{self, Path, PathBuf};
 use std::process::Command;
 
 use crate::args::Args;
 use crate::cargo;
 use crate::error::Error;
+use crate::out::{complain, print_line};
+use crate::workspace::Workspace;
 
 pub(crate) const HELP: &str = "\
 Runs coverage-guided fuzzing on the parsers: no input may cause a panic, take long, or fail to round-trip.
 
-Usage: cargo xtask fuzz [TARGET] [--seconds N]
+Usage: cargo xtask fuzz [TARGET…] [--seconds N]
 
-  TARGET        a query language (vql, logql, json), an event format (syslog, cef, …), scrub, a protocol
-                (loki, bulk, datadog, alertmanager, remote_write, otlp_metrics, otlp_traces), or archive
-                [default: each of them]
-  --seconds N   how long each target runs [default: 60]
-
-Needs cargo-fuzz: cargo install cargo-fuzz
+  TARGET        such as promql, syslog or remote_write; tests/fuzz/src/lib.rs lists them [default: all]
+  --seconds N   how long each target runs [default: 300]
 ";
 
-/// The manifest of the fuzz crate. Every target declared there is run.
-const MANIFEST: &str = include_str!("../../../tests/fuzz/Cargo.toml");
-/// Timeout for one input, in seconds. A linear-time parser needs a thousandth of that.
-const TEXT_SECONDS: &str = "2";
+const WRAPPER: &str = "scripts/fuzz-wrapper";
+/// A linear-time parser needs a thousandth of the timeout, which is in seconds.
+const OPTIONS: [&str; 5] =
+    ["-max_len=4096", "-entropic=0", "-timeout=15", "-dict=dictionary", "-artifact_prefix=findings/"];
 
-/// Runs one target or all.
+/// Runs some targets or all.
 pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
-    let seconds: u64 = args.number("--seconds")?.unwrap_or(60);
-    let chosen: Vec<&str> = match args.words()?.as_slice() {
-        [] => targets().collect(),
-        [name] => targets().filter(|target| target == name).collect(),
-        _ => Vec::new(),
-    };
-    if chosen.is_empty() {
-        return Err(args.usage(format!("there are the targets {}", targets().collect::<Vec<_>>().join(", "))));
+    let seconds: u64 = args.number("--seconds")?.unwrap_or(300);
+    let named = args.words()?;
+    let fuzzer = build()?;
+    let all: Vec<String> = cargo::output(&mut Command::new(&fuzzer))?.lines().map(str::to_owned).collect();
+    if named.iter().any(|name| !all.contains(name)) {
+        return Err(args.usage(format!("the targets are {}", all.join(", "))));
     }
+    let folders = Workspace::target_directory()?.join("fuzz");
+    let chosen = if named.is_empty() { all } else { named };
+    let mut is_clean = true;
     for target in chosen {
-        if !cargo::succeeds(&mut fuzz(target, seconds))? {
-            return Ok(false);
+        complain(&format!("    fuzzing {target} for {seconds} s"));
+        for finding in fuzz(&fuzzer, &folders.join(target), seconds)? {
+            print_line(&format!("see {}", finding.display()));
+            is_clean = false;
         }
     }
-    Ok(true)
+    Ok(is_clean)
 }
 
-/// The name of every `[[bin]]`.
-fn targets() -> impl Iterator<Item = &'static str> {
-    let programs = MANIFEST.split("[[bin]]").skip(1);
-    programs.filter_map(|program| program.trim().strip_prefix("name = \"")?.split('"').next())
-}
-
-/// Builds the command without a sanitizer, which would need another compiler. The parsers have no unsafe code for it to
-/// check.
-fn fuzz(target: &str, seconds: u64) -> Command {
+fn build() -> Result<PathBuf, Error> {
     let mut command = cargo::cargo();
-    command.args(["fuzz", "run", "--fuzz-dir", "tests/fuzz", "--sanitizer", "none", target, "--"]);
-    command.arg(format!("-max_total_time={seconds}"));
-    command.args(["-max_len=4096", &format!("-timeout={TEXT_SECONDS}"), "-print_final_stats=1"]);
-    command
+    command.args(["build", "--release", "--features=vigil-fuzz/libfuzzer"]);
+    command.env("RUSTC_WORKSPACE_WRAPPER", path::absolute(WRAPPER).map_err(Error::file(WRAPPER))?);
+    cargo::build_with(&mut command, "bin", "vigil-fuzz")
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_target_is_found() {
-        assert!(targets().any(|target| target == "archive"));
-        assert_eq!(targets().count(), MANIFEST.matches("path = \"fuzz_targets/").count());
+/// Runs the target after which the folder is named, and returns the files that describe its findings.
+fn fuzz(fuzzer: &Path, folder: &Path, seconds: u64) -> Result<Vec<PathBuf>, Error> {
+    let findings = folder.join("findings");
+    let corpus = folder.join("corpus");
+    for needed in [&findings, &corpus] {
+        fs::create_dir_all(needed).map_err(Error::file(needed))?;
     }
+    // Earlier findings are tried again, and come back unless they are fixed.
+    for earlier in files_in(&findings)? {
+        fs::rename(&earlier, corpus.join(earlier.file_name().unwrap_or_default())).map_err(Error::file(&earlier))?;
+    }
+
+    let log = folder.join("log");
+    let mut command = Command::new(fuzzer);
+    command.current_dir(folder).env("VIGIL_FUZZ_FOLDER", folder);
+    command.args(OPTIONS).arg(format!("-max_total_time={seconds}")).args(["corpus", "seeds"]);
+    command.stderr(File::create(&log).map_err(Error::file(&log))?);
+    let has_finished = cargo::succeeds(&mut command)?;
+
+    let mut files = files_in(&findings)?;
+    if !has_finished {
+        files.push(log);
+    }
+    Ok(files)
+}
+
+fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
+    let paths = fs::read_dir(folder).and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
+    paths.map_err(Error::file(folder))
 }

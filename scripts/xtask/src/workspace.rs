@@ -173,9 +173,10 @@ fn member(package: &Value, root: &str) -> Result<Member, Error> {
     })
 }
 
+/// Leaves out the programs that only a feature builds.
 fn program(target: &Value) -> Option<String> {
     let name = target["name"].as_str()?;
-    (target["kind"][0] == "bin").then(|| name.to_owned())
+    (target["kind"][0] == "bin" && target["required-features"][0].is_null()).then(|| name.to_owned())
 }
 
 fn test_target(target: &Value) -> Option<String> {
