@@ -117,7 +117,9 @@ pub use cluster::{
     ClusterStatus, Coverage, Departure, ForkStatus, Handover, LogEnd, LogLag, LogState, Missing, MissingKind,
     PeerCause, PeerState, PeerStatus, Removed,
 };
-pub use cold_storage::{ArchiveEncryption, ColdStorage, EncryptArchive, ObjectStatus, TierReport, TierStatus, VerifyObject};
+pub use cold_storage::{
+    ArchiveEncryption, ColdStorage, EncryptArchive, ObjectStatus, TierReport, TierStatus, VerifyObject,
+};
 pub use documents::{
     Collection, DocumentBackend, DocumentDetails, DocumentDiff, DocumentEdit, DocumentImportRequest, DocumentKind,
     DocumentKinds, DocumentList, DocumentSaveRequest, DocumentSaved, DocumentState, DocumentStatus, DocumentSwitch,
