@@ -13,10 +13,14 @@ fn write_sample(holder: &Site) {
     holder.client().remote_write(&[Series::new("jobs", &[]).sample(now_millis(), 1.0)]);
 }
 
-fn assert_rule_fires(edge: &Site) {
+fn assert_rule_fires(edge: &Site, holder: &Site) {
     let rule = "groups: [{name: g, interval: 1s, rules: [{alert: Busy, expr: 'last_over_time(jobs[1h])'}]}]";
     assert_eq!(edge.post("/v1/rules", &json!({"rules": [{"text": rule}], "activate": true}).to_string()).0, 200);
-    edge.wait("its own evaluation fires", |edge| get(edge, "/api/v1/alerts", &[]).to_string().contains("Busy"));
+    edge.wait("its own evaluation fires", |edge| {
+        // If an evaluation finds the holder behind, its series is unknown until it has a newer sample.
+        write_sample(holder);
+        get(edge, "/api/v1/alerts", &[]).to_string().contains("Busy")
+    });
 }
 
 #[test]
@@ -36,7 +40,7 @@ fn a_rule_fires_while_a_client_of_its_node_has_every_slot_of_the_holder() {
     let clients_wait =
         |edge: &Site| edge.client().get("/v1/query", &[("q", "*"), ("timeout", "2s")]).unwrap().status != 200;
     edge.wait("the holder's slot is taken", clients_wait);
-    assert_rule_fires(edge);
+    assert_rule_fires(edge, holder);
     assert!(clients_wait(edge), "the slow query still runs");
 }
 
@@ -47,6 +51,5 @@ fn a_rule_gets_its_samples_from_a_holder_of_an_earlier_release() {
     }
     let mut cluster = Cluster::asking_members(&[("edge", EDGE)]);
     cluster.join_released(Release::Format8);
-    write_sample(&cluster.sites[1]);
-    assert_rule_fires(&cluster.sites[0]);
+    assert_rule_fires(&cluster.sites[0], &cluster.sites[1]);
 }
