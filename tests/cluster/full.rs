@@ -121,7 +121,7 @@ fn a_restricted_member_cannot_use_up_the_reserve() {
     big.wait("a full member offers the flood too", has_flood);
     admin.revoke(big, "leaked");
     full.wait("the revocation applies", |site| revoked.query(site, "*").status == 401);
-    assert_eq!(admin.query(full, "*").json()["complete"], false);
+    full.wait("it says what it lacks", |site| admin.query(site, "*").json()["complete"] == false);
 
     std::fs::remove_file(full.dir.join("ballast")).expect("it is there");
     full.wait("it catches up", |site| has_flood(site) && admin.query(site, "*").json()["complete"] == true);

@@ -248,6 +248,7 @@ fn a_recovery_key_that_a_removed_member_put_in_is_not_used() {
     store.encrypt(taken);
     archive(taken, 0..10);
     assert!(store.try_encrypt(taken, "theirs", &["--replace"]).status.success());
+    hq.wait_for("it knows both keys", status, |it| it["notes"].to_string().contains("earlier objects may need"));
     assert!(run(&["peers", "remove", "taken", "-y", "--url", &hq.node().url]).status.success());
     ingest(hq, 10..20);
     hq.wait_for("it refuses to upload", status, |it| it["problem"].to_string().contains("is confirmed"));
