@@ -32,5 +32,15 @@ fn a_template_may_name_a_dotted_filter_or_test_that_never_runs() {
 
 #[test]
 fn an_apostrophe_does_not_end_a_passphrase() {
-    assert_eq!(Scrubber::usual().text("password=correct horse's battery"), "password=***REDACTED***");
+    let scrubber = Scrubber::usual();
+    for word in ["horse's", "horse's1", "rock'n'roll"] {
+        assert_eq!(scrubber.text(&format!("password=correct {word} battery")), "password=***REDACTED***");
+    }
+}
+
+#[test]
+fn a_template_ends_a_number_where_the_library_does() {
+    for number in ["1.. fn", "1 . a", "'a'. b", "1.a", "1. if n", "1.e1", "1.5e_-1", "[l].0.1"] {
+        run("jinja_template", format!("{{{{ {number} }}}}"));
+    }
 }

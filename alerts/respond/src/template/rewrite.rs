@@ -203,14 +203,9 @@ impl<'s> Tag<'s> {
         }
         loop {
             if self.eat(&["."]) {
-                // A number may end with its point.
-                if self.peek(0).starts_with(|first: char| first.is_ascii_digit()) || is_name(self.peek(0)) {
-                    let is_detached = !self.tokens[self.at].space_before.is_empty();
-                    if primary == Primary::Constant && is_detached {
-                        return Some(primary);
-                    }
-                    self.advance();
-                }
+                let is_field_or_index =
+                    self.advance().starts_with(|first: char| first.is_ascii_alphanumeric() || first == '_');
+                is_field_or_index.then_some(())?;
             } else if ["(", "["].contains(&self.peek(0)) {
                 self.brackets()?;
             } else {

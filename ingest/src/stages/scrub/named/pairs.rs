@@ -343,26 +343,15 @@ impl Pair {
         if [" -c ", "COMMAND=", "sudo ", "env "].into_iter().any(|shell| contains(before, shell)) {
             return None;
         }
-        // Characters of two bytes. Scripts with longer ones write whole sentences without a space.
-        let is_letter = |byte: u8| byte.is_ascii_alphabetic() || (0x80..0xe0).contains(&byte);
-        let is_phrase = first.len() > 1 && first.iter().copied().all(is_letter);
+        let is_phrase = first.len() > 1 && first.iter().copied().all(is_phrase_letter);
         let mut end = secret.end;
         let mut words = 0;
         while words < PHRASE_WORDS_MAX && byte_at(text, end) == b' ' {
-            let mut word_end = run_end(text, end + 1, 32, |byte| is_letter(byte) || b"0123456789!#$%".contains(&byte));
-            // An apostrophe within a word closes no string.
-            if word_end > end + 1 && byte_at(text, word_end) == b'\'' && is_letter(byte_at(text, word_end + 1)) {
-                word_end = run_end(text, word_end + 1, 32, is_letter);
-            }
+            let Some(word_end) = end_of_word(text, end + 1) else { break };
             let word = &text[end + 1..word_end];
-            let is_whole = match byte_at(text, word_end) {
-                b'.' => byte_at(text, word_end + 1).is_ascii_whitespace(),
-                next => b" \t\r\n,;&\"')]}".contains(&next),
-            };
             let has_small_letter = word.iter().any(|byte| byte.is_ascii_lowercase() || !byte.is_ascii());
             let is_alike = if is_phrase { has_small_letter } else { of_all_kinds(word) };
-            if !is_whole
-                || !is_alike
+            if !is_alike
                 || resumes_sentence(word)
                 || is_one_of(word, &["bash", "curl", "nc", "sh", "ssh", "sudo", "wget"])
             {
@@ -427,4 +416,30 @@ fn after_value_key(text: &[u8], at: usize) -> usize {
     let key = key + Quote::at(text, key).len();
     let end = key + "value".len();
     if has_at(text, key, "value") { spaces(text, end + Quote::at(text, end).len()) } else { at }
+}
+
+/// Includes characters of two bytes. Scripts with longer ones write whole sentences without a space.
+fn is_phrase_letter(byte: u8) -> bool {
+    byte.is_ascii_alphabetic() || (0x80..0xe0).contains(&byte)
+}
+
+/// Returns where the word of a passphrase ends, or `None` if it is only the start of something else.
+fn end_of_word(text: &[u8], start: usize) -> Option<usize> {
+    const APOSTROPHES_MAX: usize = 2;
+    let end_of_part = |from: usize| {
+        let end = run_end(text, from, 32, |byte| is_phrase_letter(byte) || b"0123456789!#$%".contains(&byte));
+        let is_whole = match byte_at(text, end) {
+            b'.' => byte_at(text, end + 1).is_ascii_whitespace(),
+            next => b" \t\r\n,;&\"')]}".contains(&next),
+        };
+        (end > from && is_whole).then_some(end)
+    };
+    let mut end = end_of_part(start)?;
+    for _ in 0..APOSTROPHES_MAX {
+        // An apostrophe within a word closes no string.
+        if byte_at(text, end) == b'\'' && is_phrase_letter(byte_at(text, end + 1)) {
+            end = end_of_part(end + 1).unwrap_or(end);
+        }
+    }
+    Some(end)
 }
