@@ -12,3 +12,5 @@ const _: () = assert!(
     CLIENT_BATCH_BYTES_MAX + LINE_BYTES_MAX <= KEYED_REQUEST_BYTES_MAX,
     "a batch and the line that fills it fit one keyed request"
 );
+/// Size of the schema in a Parquet file that is imported; enough for tens of thousands of columns.
+pub(crate) const PARQUET_SCHEMA_BYTES_MAX: usize = 1 << 20;

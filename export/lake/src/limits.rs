@@ -20,3 +20,7 @@ pub const FILE_BYTES_MAX: u64 = 512 << 20;
 pub const COMMIT_BYTES_MAX: u64 = 16 << 20;
 /// Attempts at one commit while other nodes keep taking the next version.
 pub const COMMIT_ATTEMPTS_MAX: usize = 100;
+/// Size of the schema in a data file or a checkpoint.
+pub const SCHEMA_BYTES_MAX: usize = 16 << 10;
+/// Levels of groups in the schema of any Parquet file.
+pub const SCHEMA_DEPTH_MAX: usize = 128;

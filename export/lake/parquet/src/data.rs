@@ -8,12 +8,11 @@ use parquet::basic::Compression;
 use parquet::data_type::{ByteArray, ByteArrayType, DataType, Int64Type};
 use parquet::errors::ParquetError;
 use parquet::file::properties::WriterProperties;
-use parquet::file::serialized_reader::SerializedFileReader;
 use parquet::file::writer::{SerializedFileWriter, SerializedRowGroupWriter};
 use parquet::record::Field;
 use parquet::record::reader::RowIter;
 use parquet::schema::parser::parse_message_type;
-use vigil_lake::limits::GROUP_BYTES_MAX;
+use vigil_lake::limits::{GROUP_BYTES_MAX, SCHEMA_BYTES_MAX};
 use vigil_lake::{Contents, Row};
 use vigil_model::common::CommonField;
 
@@ -106,7 +105,7 @@ fn write_column<T: DataType, W: Write + Send>(
 
 /// Iterates over the records of any Parquet file.
 pub(crate) fn records(bytes: Vec<u8>) -> Result<RowIter<'static>, ParquetError> {
-    Ok(RowIter::from_file_into(Box::new(SerializedFileReader::new(Bytes::from(bytes))?)))
+    Ok(RowIter::from_file_into(Box::new(crate::open_reader(Bytes::from(bytes), SCHEMA_BYTES_MAX)?)))
 }
 
 /// Returns `None` unless the record has the fixed schema.

@@ -6,11 +6,13 @@ mod checkpoint;
 mod data;
 mod error;
 mod log;
+mod reader;
 mod store;
 mod table;
 
 pub use data::{COLUMNS, FileWriter};
 pub use error::TableError;
+pub use reader::open_reader;
 pub use store::{Store, StoreError};
 pub use table::{Outcome, Table};
 

@@ -8,12 +8,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parquet::basic::{LogicalType, TimeUnit};
 use parquet::errors::ParquetError;
-use parquet::file::reader::{FileReader, SerializedFileReader};
+use parquet::file::reader::FileReader;
 use parquet::record::{Field, Row};
 use vigil_index::OwnedValue;
 use vigil_model::Timestamp;
 
 use super::{Line, line, text_or_list, wrong};
+use crate::limits::PARQUET_SCHEMA_BYTES_MAX;
 
 /// Nanoseconds per microsecond.
 const MICRO: i64 = 1_000;
@@ -22,7 +23,7 @@ const MICRO: i64 = 1_000;
 pub(super) fn rows(file: File, position: Arc<AtomicU64>) -> io::Result<impl Iterator<Item = Line> + Send> {
     let bytes = file.metadata()?.len();
     let refused = |error: ParquetError| io::Error::new(io::ErrorKind::InvalidData, error.to_string());
-    let reader = SerializedFileReader::new(file).map_err(refused)?;
+    let reader = vigil_lake_parquet::open_reader(file, PARQUET_SCHEMA_BYTES_MAX).map_err(refused)?;
     let metadata = reader.metadata().file_metadata();
     let all = u64::try_from(metadata.num_rows()).unwrap_or(0).max(1);
     // The row reader does not support nanosecond timestamps and returns them as integers.
