@@ -125,6 +125,29 @@ fn late_events_are_erased_on_a_member_that_joins_after_the_search() {
     assert_eq!(files_with(&new.dir.join("privacy"), WHO), Vec::<PathBuf>::new(), "it keeps the filter encrypted");
 }
 
+#[test]
+fn a_receipt_says_when_newer_members_have_no_filter_for_late_events() {
+    let blind = "peers: {classes: none}\n";
+    let mut cluster = Cluster::with_settings(&[("hq", blind)]);
+    cluster.join_restricted("old-shop", "{}");
+    let answer = erase(&cluster.sites[0], &json!({ "where": filter(), "reason": "request 17" }));
+    let request = answer["request"].as_str().expect("a request");
+    wait_all_done(&cluster.sites[0], request);
+    cluster.join_restricted("new-shop", "{}");
+    cluster.join_with_settings("branch", "");
+    let branch = &cluster.sites[3];
+    let remains = |site: &Site| status(site, request)["remains"].to_string();
+    branch.wait("the new restricted member is named", |site| remains(site).contains("afterwards (new-shop)"));
+
+    // A stolen member may have made its filters up.
+    branch.wait("it has fetched the filter", |site| status(site, request)["late_until"].is_string());
+    let removal = vigil_tests::run(&["peers", "remove", "hq", "-y", "--now", "--url", &branch.node().url]);
+    assert!(removal.status.success(), "{removal:?}");
+    assert!(format!("{removal:?}").contains("late events are no longer erased"), "{removal:?}");
+    branch.wait("it drops the filter", |site| remains(site).contains("hq no longer erases them"));
+    assert!(remains(branch).contains("until it has fetched the filter"));
+}
+
 fn archive_settings(store: &Path) -> String {
     format!("archive: {{to: 'file://{}', after: 1s, keep_local: 1s}}\n", store.display())
 }

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use vigil_backend::LateOrder;
-use vigil_model::{Class, ClassSet, RequestId, Timestamp};
+use vigil_model::{Class, ClassSet, NodeId, RequestId, Timestamp};
 use vigil_query::{Query, TimeRange};
 
 use super::Privacy;
@@ -50,6 +50,9 @@ pub(super) struct LateFilter {
     /// Set once it was sent to all members. If another member took the request, `filter` is empty in the file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     encrypted: Option<EncryptedFilter>,
+    /// The member on whose word it is kept, if it did not come from the log.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) fetched_from: Option<NodeId>,
 }
 
 impl LateFilter {
@@ -63,6 +66,7 @@ impl LateFilter {
             reason: reason.to_owned(),
             until_ns: until.0,
             encrypted: None,
+            fetched_from: None,
         })
     }
 
@@ -79,6 +83,7 @@ impl LateFilter {
             reason: filter.reason.clone(),
             until_ns: filter.sealed_until_ns,
             encrypted: Some(encrypted),
+            fetched_from: None,
         })
     }
 
@@ -92,6 +97,8 @@ impl LateFilter {
     pub(super) fn keep_received(self, notes: &Notes, request: &RequestId) -> Result<(), RunError> {
         match read(notes, &path(notes, request)) {
             None => self.keep(notes, request),
+            Some(_) if self.fetched_from.is_some() => Ok(()),
+            Some(known) if known.fetched_from.is_some() => self.keep(notes, request),
             Some(own) if own.encrypted.is_none() => {
                 LateFilter { encrypted: self.encrypted, ..own }.keep(notes, request)
             }
@@ -144,12 +151,12 @@ fn all(notes: &Notes) -> Vec<(RequestId, LateFilter)> {
     notes.files().iter().filter_map(of).collect()
 }
 
-/// Returns the stored filters that were sent to all members.
+/// Returns the stored filters that this node has read in the log. Fetched ones are not passed on.
 pub(super) fn shared(notes: &Notes) -> Vec<SharedFilter> {
     let of = |(request, late): (RequestId, LateFilter)| {
         Some(SharedFilter { request: request.0, encrypted: late.encrypted?, classes: late.classes })
     };
-    all(notes).into_iter().filter_map(of).collect()
+    all(notes).into_iter().filter(|(_, late)| late.fetched_from.is_none()).filter_map(of).collect()
 }
 
 /// Returns the query of a single filter or, for several, a query that matches at least what each does.
@@ -182,7 +189,8 @@ struct Watcher {
 impl Worker for Watcher {
     async fn round(&mut self) -> Outcome {
         self.privacy.fetch_missed_filters(&mut self.answered).await;
-        self.privacy.search_due(&mut self.schedule).await;
+        let kept = self.privacy.trusted_filters(&mut self.answered);
+        self.privacy.search_due(&kept, &mut self.schedule).await;
         // Searches may be slow, so a whole pause follows them.
         Ok(if self.schedule.is_empty() { Next::Poll(EVERY) } else { Next::After(EVERY) })
     }
@@ -206,11 +214,24 @@ impl Privacy {
         ))
     }
 
+    /// Returns the stored filters. Those from a member that is no longer a full one are deleted, and fetched again.
+    fn trusted_filters(&self, answered: &mut Answered) -> Vec<(RequestId, LateFilter)> {
+        let control = self.members.snapshot();
+        let is_trusted = |late: &LateFilter| late.fetched_from.is_none_or(|member| control.is_full(&member));
+        let (trusted, untrusted): (Vec<_>, Vec<_>) =
+            all(&self.notes).into_iter().partition(|(_, late)| is_trusted(late));
+        for (request, _) in untrusted {
+            tracing::info!(%request, "a filter for late events came from a former full member; asking the others");
+            LateFilter::forget(&self.notes, &request);
+            answered.clear();
+        }
+        trusted
+    }
+
     /// Runs every due filter on the events that arrived since its last search.
-    async fn search_due(&self, schedule: &mut Schedule) {
+    async fn search_due(&self, kept: &[(RequestId, LateFilter)], schedule: &mut Schedule) {
         let now = clock::now();
         let durable = self.queries.shared.durable.load(Ordering::Acquire);
-        let kept = all(&self.notes);
         for (request, late) in kept.iter().filter(|(_, late)| now < late.ends()) {
             self.share_if_needed(*request, late).await;
         }
@@ -222,7 +243,7 @@ impl Privacy {
         }
         // Filters with the same range of event times can share a search.
         let mut due: BTreeMap<(Timestamp, Timestamp), Vec<&(RequestId, LateFilter)>> = BTreeMap::new();
-        for filter @ (request, late) in &kept {
+        for filter @ (request, late) in kept {
             // Events that arrived during the last pause are still within the window.
             let times =
                 if late.ends() < now { schedule.unsearched(request) } else { schedule.due(request, Instant::now()) };
@@ -235,7 +256,7 @@ impl Privacy {
                 self.search(together, TimeRange { from, to }, schedule).await;
             }
         }
-        for (request, late) in &kept {
+        for (request, late) in kept {
             let is_finished = late.ends() < now && schedule.unsearched(request).is_none();
             // The filter is personal data, so it goes even if the last search keeps failing.
             let is_overdue = late.ends().plus_millis(LAST_SEARCH_MS) < now;

@@ -1,11 +1,13 @@
 //! Fetches the filters for late events whose search this node has missed, because it is new, restored or was offline.
 //!
 //! A filter leaves the log when its search is closed. But this node may be the only one that gets a late event.
+//! No signed record vouches for a fetched filter, so it counts only while its source is a full member.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 use vigil_model::{Class, NodeId, RequestId};
 
@@ -53,8 +55,9 @@ impl Privacy {
         let mut due = self.calls.connected_full_members();
         answered.retain(|member, _| due.contains(member));
         due.retain(|member| answered.get(member) != Some(&closed));
-        for member in due {
-            let filters: Vec<SharedFilter> = match self.calls.exchange(member, KIND, &(), TIME_LIMIT).await {
+        let replies = join_all(due.iter().map(|member| self.calls.exchange(*member, KIND, &(), TIME_LIMIT))).await;
+        for (member, reply) in due.into_iter().zip(replies) {
+            let filters: Vec<SharedFilter> = match reply {
                 Ok(filters) => filters,
                 Err(CallError::Unsupported) => Vec::new(),
                 Err(error) => {
@@ -62,14 +65,14 @@ impl Privacy {
                     continue;
                 }
             };
-            match filters.into_iter().try_for_each(|filter| self.keep_shared(filter)) {
+            match filters.into_iter().try_for_each(|filter| self.keep_shared(filter, member)) {
                 Ok(()) => drop(answered.insert(member, closed)),
                 Err(error) => tracing::warn!(%error, "cannot keep a filter for late events; retrying"),
             }
         }
     }
 
-    fn keep_shared(&self, shared: SharedFilter) -> Result<(), RunError> {
+    fn keep_shared(&self, shared: SharedFilter, source: NodeId) -> Result<(), RunError> {
         let request = RequestId(shared.request);
         // Until its search is known here, this node would open another one.
         if self.members.snapshot().search_origin(&request).is_none() {
@@ -77,6 +80,8 @@ impl Privacy {
         }
         let Some(filter) = shared.encrypted.decrypt(&request) else { return Ok(()) };
         let late = LateFilter::of_search(&filter, shared.encrypted, shared.classes.into_iter().collect());
-        late.map_or(Ok(()), |late| late.keep_received(&self.notes, &request))
+        let Some(mut late) = late else { return Ok(()) };
+        late.fetched_from = Some(source);
+        late.keep_received(&self.notes, &request)
     }
 }

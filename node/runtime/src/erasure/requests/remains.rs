@@ -11,6 +11,7 @@ use super::Privacy;
 use super::late::LateFilter;
 use crate::base::clock;
 use crate::base::data_dir::RESCUED_PREFIX;
+use crate::crdt::erased::late_filters;
 
 impl Privacy {
     /// Records the kinds of places that still mention the subject of a request.
@@ -36,7 +37,23 @@ impl Privacy {
                 lines.push(format!("events that arrive late, since {name} no longer erases them; repeat the request"));
             }
         }
+        if self.has_missed_filter(control, request) {
+            lines.push(
+                "late events that only this node stores, until it has fetched the filter from a member".to_owned(),
+            );
+        }
+        let newcomers = restricted_without_filter(control, request).join(", ");
+        if !newcomers.is_empty() {
+            lines.push(format!(
+                "late events that only a restricted member stores which joined afterwards ({newcomers}); repeat the request"
+            ));
+        }
         lines
+    }
+
+    fn has_missed_filter(&self, control: &Control, request: &RequestId) -> bool {
+        let was_sent = late_filters::shared_at(control, request).is_some() && control.open_search(request).is_none();
+        was_sent && !self.members.is_restricted() && LateFilter::until(&self.notes, request).is_none()
     }
 
     /// A requester loses its filter by a restore, which only it can see, and the right to use it by a removal or demotion.
@@ -64,6 +81,14 @@ impl Privacy {
         let known = rows.members_without_backup_reports().into_iter().map(describe);
         known.chain(rows.members_of_unknown_release().into_iter().map(doubt)).collect()
     }
+}
+
+/// Returns the names of the restricted members that joined after a search whose late events are still erased.
+fn restricted_without_filter<'a>(control: &'a Control, request: &RequestId) -> Vec<&'a str> {
+    let Some(sent) = late_filters::shared_at(control, request) else { return Vec::new() };
+    let restricted = control.active_members().filter(|node| control.is_restricted(node));
+    let newcomers = restricted.filter_map(|node| control.member(node)).filter(|member| member.since > sent);
+    newcomers.map(|member| member.name.as_str()).collect()
 }
 
 fn describe_file(member: &str, path: &str) -> String {

@@ -172,8 +172,10 @@ impl Privacy {
         filter: &SearchFilter,
         classes: ClassSet,
     ) -> Result<(), ClusterFailure> {
-        let filter = filter.write(&self.admin, &request).await?;
-        self.report(request, CoverageStep::Search(Search { filter, classes })).await
+        let search = Search { filter: filter.write(&self.admin, &request).await?, classes };
+        // Another member may close the search before this one has taken part.
+        self.receive_filter(&request, &search);
+        self.report(request, CoverageStep::Search(search)).await
     }
 
     async fn report(&self, request: RequestId, step: CoverageStep) -> Result<(), ClusterFailure> {

@@ -33,6 +33,7 @@ use crate::base::wait::Attempts;
 use crate::base::worker::{Next, Outcome, Plan, Worker};
 use crate::base::writing::admin::{Admin, failure};
 use crate::base::writing::message::Denied;
+use crate::crdt::erased::late_filters;
 use crate::gossip::replication::addresses::reachable;
 use crate::gossip::replication::copies::Copies;
 
@@ -364,11 +365,12 @@ impl Membership {
 
 /// Names the deletions that no other member takes over from one that goes.
 fn warn_of_ended_duties(handover: &mut Handover, control: &Control, member: &NodeId) {
-    let requests = control.late_filters_only_on(member, clock::now());
+    let mut requests = control.late_filters_only_on(member, clock::now());
+    requests.extend(late_filters::last_shared_by(control, member));
     if let Some(first) = requests.first() {
         let warning = format!(
-            "late events are no longer erased for the requests that it took ({} in all, such as {first}); repeat them \
-             on a member",
+            "late events are no longer erased for the requests whose filters it kept ({} in all, such as {first}); \
+             repeat them on a member",
             requests.len()
         );
         add_warning(handover, &warning);
