@@ -125,15 +125,16 @@ pub(crate) async fn may_store_rules(access: &Access, texts: Vec<&str>) -> Result
     let Err(failure) = sees_everything(access) else { return Ok(()) };
     let texts: Vec<String> = texts.into_iter().map(str::to_owned).collect();
     let reads_series = move || texts.iter().any(|text| vigil_detect::MetricFile::occurs_in(text));
-    if vigil_backend::run_blocking(reads_series).await? { Err(failure) } else { Ok(()) }
+    if run_blocking(reads_series).await? { Err(failure) } else { Ok(()) }
 }
 
 /// Fails if the caller could not have stored some version of this rule.
 pub(crate) async fn may_enable_rule(app: &App, access: &Access, id: &str) -> Result<(), Failure> {
-    let Err(denied) = sees_everything(access) else { return Ok(()) };
+    if sees_everything(access).is_ok() {
+        return Ok(());
+    }
     let versions = app.backend.detection().rule(id.to_owned()).await?.versions;
-    let reads_series = move || versions.iter().any(|version| vigil_detect::MetricFile::occurs_in(&version.text));
-    if run_blocking(reads_series).await? { Err(denied) } else { Ok(()) }
+    may_store_rules(access, versions.iter().map(|version| version.text.as_str()).collect()).await
 }
 
 /// Fails if the caller sees less than a plain reader. Required for free text that may concern any event, such as the
