@@ -157,3 +157,19 @@ fn quoted<'t>(quote: char, inside: &'t str, following: Following<'_, 't>) -> Res
     let after = characters.as_str().trim_start();
     if after.is_empty() || after.starts_with('#') { Ok(value) } else { Err(Mistake::TextAfterQuote) }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    proptest::proptest! {
+        #[test]
+        fn fuzz_what_is_read_can_be_quoted_and_read_again(text in r##"((export )?[aé1]=[aén'"#$= \t\n\\\x00]{0,9}\n){1,3}"##) {
+            for (name, value) in parse(&text).unwrap_or_default() {
+                assert!(!name.is_empty() && !value.contains('\0'));
+                let escaped = value.replace('\\', r"\\").replace('"', r#"\""#);
+                assert_eq!(parse(&format!("{name}=\"{escaped}\"")).unwrap(), [(name, value)]);
+            }
+        }
+    }
+}

@@ -1,6 +1,6 @@
 //! The file with the recovery key of cold storage. Only commands read it; a node gets its public half.
 
-use std::fs::{File, OpenOptions};
+use std::fs::OpenOptions;
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
@@ -28,7 +28,7 @@ fn create(path: &Path) -> io::Result<()> {
     let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
     writeln!(file, "{PREFIX}{}", Hash(seed).to_hex())?;
     file.sync_all()?;
-    std::path::absolute(path)?.parent().map_or(Ok(()), |dir| File::open(dir)?.sync_all())
+    vigil_os::sync_parent(&std::path::absolute(path)?)
 }
 
 pub(super) fn read(path: &Path) -> Result<SigningKey, Failure> {

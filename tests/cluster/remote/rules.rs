@@ -29,8 +29,9 @@ fn rule_fires(edge: &Site, holder: &Site) -> bool {
 fn start_slow_query(edge: &Site) -> TcpStream {
     let query = format!("*%7Cunroll+a%7Cunroll+b%7Cunroll+c%7Cunroll+d{}%7Cstats+sum(e)", "%7Ccopy+d+as+e".repeat(100));
     let host = edge.node().url.trim_start_matches("http://");
-    let mut connection = TcpStream::connect(host).unwrap();
-    write!(connection, "GET /v1/query?timeout=600s&q={query} HTTP/1.0\r\nHost: {host}\r\n\r\n").unwrap();
+    let mut connection = TcpStream::connect(host).expect("the node listens");
+    write!(connection, "GET /v1/query?timeout=600s&q={query} HTTP/1.0\r\nHost: {host}\r\n\r\n")
+        .expect("it takes the request");
     connection
 }
 

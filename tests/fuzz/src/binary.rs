@@ -2,14 +2,16 @@
 
 use vigil_columns::Columns;
 use vigil_crdt::archive::{Decoder, Encoder, Item, Manifest, Stretch, Verifier};
+use vigil_crdt::control::{self, ControlRecord, Op};
 use vigil_crdt::stored::{self, Layout, RawCodec};
 use vigil_crdt::testing::{self, Author};
 use vigil_crdt::transfer::{BlockFrame, WireBody};
+use vigil_crdt::{body, merkle};
 use vigil_gossip::Message;
 use vigil_index::wire;
-use vigil_model::{Class, ClassSet, ClusterId, Hash};
+use vigil_model::{Class, ClassSet, ClusterId, Hash, Records};
 use vigil_query::Permission;
-use vigil_verify::{Bundle, CheckpointFile};
+use vigil_verify::{Bundle, CheckpointFile, Proved, Vouchers};
 
 use crate::{NOW, SEPARATOR, parts, queries, sample_records};
 
@@ -54,7 +56,10 @@ pub(crate) fn peer_seeds() -> Vec<Vec<u8>> {
     let text = r#"error host:~"web.*" status:>499 | extract "from <ip> " | stats by (ip) count() n | sort by (n)"#;
     let query = vigil_query::parse(text, NOW).expect("it is valid");
     let permitted = Permission::everything().allow(query, Class::Logs).expect("everything is allowed");
-    vec![sample_block().encode(), Message::Who(vec![1]).encode(), wire::encode_query(&permitted, &|_| true)]
+    // The page: from the first row, ten rows, and a hundred bytes.
+    let question = [wire::encode_query(&permitted, &|_| true), vec![0, 10, 100]].concat();
+    assert!(wire::Question::decode(&question).is_ok());
+    vec![sample_block().encode(), Message::Who(vec![1]).encode(), question]
 }
 
 /// The messages, blocks and queries that members send each other.
@@ -65,7 +70,9 @@ pub(crate) fn peer(bytes: &[u8]) {
     if let Ok(frame) = BlockFrame::decode(bytes) {
         BlockFrame::decode(&frame.encode()).expect("it was decoded before");
     }
-    let _ = wire::Question::decode(bytes);
+    if let Ok(question) = wire::Question::decode(bytes) {
+        queries::execute_on(&sample_records(), question.permitted().query().clone());
+    }
 }
 
 pub(crate) fn column_seeds() -> Vec<Vec<u8>> {
@@ -84,10 +91,36 @@ pub(crate) fn columns(bytes: &[u8]) {
     queries::execute_on(&records, query);
 }
 
+/// Seals the records, and returns the proof of the first.
+fn prove(author: &mut Author, class: Class, records: &Records) -> Proved {
+    let block = author.seal(class, records);
+    let (_, _, salts) = &block.bodies[0];
+    let proof = body::prove(records, salts, 0).expect("there is a record");
+    Proved { header: block.header, class, proof, record: records.raw(0).expect("there is a record").to_vec() }
+}
+
+fn prove_operation(author: &mut Author, op: Op) -> Proved {
+    let mut records = Records::new();
+    control::write(&ControlRecord { seen: Vec::new(), at: NOW, op }, &mut records).expect("it is well formed");
+    prove(author, Class::Control, &records)
+}
+
+pub(crate) fn proof_seeds() -> Vec<Vec<u8>> {
+    let mut author = Author::new(1, 1);
+    let log = author.log();
+    let event = prove(&mut author, Class::Logs, &sample_records());
+    let positions = vec![(log, 1, merkle::root(&[merkle::leaf(&event.header.hash.0)]))];
+    let checkpoint = prove_operation(&mut author, Op::Checkpoint { positions: positions.clone() });
+    let witness = prove_operation(&mut Author::new(2, 1), Op::Witness { node: log.node, positions });
+    let bundle = Bundle { event, vouched: Some(Vouchers { path: Vec::new(), checkpoint, witnesses: vec![witness] }) };
+    vec![bundle.to_bytes(), bundle.write().expect("it is sound").into_bytes()]
+}
+
 pub(crate) fn proof(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
     let _ = CheckpointFile::parse(&text);
     for bundle in [Bundle::from_bytes(bytes), Bundle::parse(&text)].into_iter().flatten() {
         let _ = bundle.check();
+        let _ = bundle.write().map(|text| Bundle::parse(&text));
     }
 }

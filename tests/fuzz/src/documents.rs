@@ -13,6 +13,7 @@ use vigil_model::zone::Zone;
 use vigil_model::{Cause, Class, EventId, Ticket, Timestamp, units};
 use vigil_oncall::import::{Options, import};
 use vigil_promql::{LabelSet, Series, Value};
+use vigil_respond::routing::{Part, Routing};
 use vigil_respond::template::{self, TemplateError};
 
 use crate::{NOW, queries, sample_records};
@@ -75,7 +76,7 @@ pub(crate) fn jinja_template(text: &str) {
     }
 }
 
-/// YAML survives a round trip, and is then read as every kind of document.
+/// YAML survives a round trip, and is then read as every kind of document that has a schema.
 pub(crate) fn document(text: &str) {
     let Ok(content) = from_yaml(text) else { return };
     let written = to_yaml(&content);
@@ -83,6 +84,18 @@ pub(crate) fn document(text: &str) {
     for kind in kinds::ALL {
         let Ok(stored) = kind.text_to_store(&content) else { continue };
         let _ = kind.check_usable(&stored);
+    }
+}
+
+/// The documents that are stored as text, and parsed by those who use them.
+pub(crate) fn workflows_and_routing(text: &str) {
+    if vigil_yaml::read(text).0.is_none_or(|node| !matches!(node.content, Content::Map(_))) {
+        return;
+    }
+    let _ = vigil_workflows::Workflow::parse(text);
+    let _ = vigil_fleet::Document::read(text);
+    for part in [Part::Receiver, Part::Route] {
+        let _ = Routing::default().check(part, "a", text, NOW);
     }
 }
 

@@ -3,6 +3,7 @@
 //! `cargo xtask fuzz` searches for such inputs. Those that it found are tests in `findings.rs`.
 
 mod binary;
+mod body;
 mod campaign;
 mod documents;
 #[cfg(test)]
@@ -10,6 +11,7 @@ mod findings;
 mod formats;
 mod protocols;
 mod queries;
+mod records;
 mod seeds;
 
 use std::sync::LazyLock;
@@ -118,6 +120,11 @@ const TARGETS: &[Target] = &[
         check: Text(documents::document),
         seeds: Examples(&["node/documents", "alerts/workflows", "docs/guides"]),
     },
+    Target {
+        name: "workflows_and_routing",
+        check: Text(documents::workflows_and_routing),
+        seeds: Examples(&["alerts/workflows", "alerts/respond/src/routing", "node/fleet", "docs/guides"]),
+    },
     Target { name: "calendar", check: Text(documents::calendar), seeds: Examples(&["alerts/oncall"]) },
     Target {
         name: "table",
@@ -135,7 +142,10 @@ const TARGETS: &[Target] = &[
     Target { name: "archive", check: Bytes(binary::archive), seeds: Built(binary::archive_seeds) },
     Target { name: "peer", check: Bytes(binary::peer), seeds: Built(binary::peer_seeds) },
     Target { name: "columns", check: Bytes(binary::columns), seeds: Built(binary::column_seeds) },
-    Target { name: "proof", check: Bytes(binary::proof), seeds: Examples(&["crdt/verify"]) },
+    Target { name: "proof", check: Bytes(binary::proof), seeds: Built(binary::proof_seeds) },
+    Target { name: "body", check: Bytes(body::check), seeds: Built(body::seeds) },
+    Target { name: "control", check: Bytes(records::control), seeds: Built(records::control_seeds) },
+    Target { name: "samples", check: Bytes(records::samples), seeds: Built(records::sample_seeds) },
 ];
 
 impl Target {

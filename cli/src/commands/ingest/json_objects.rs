@@ -182,4 +182,14 @@ mod tests {
         let text = format!("[{{\"a\":\"{}\"}},1]", "x".repeat(LINE_BYTES_MAX + 5));
         assert_eq!(elements(&text, 1 << 16), [(1, "too long".to_owned()), (1, "1".to_owned())]);
     }
+
+    proptest::proptest! {
+        #[test]
+        fn fuzz_only_separators_are_left_out(text in r#"[\[\]{}",:\\ \na1]{0,40}"#, piece in 1..8_usize) {
+            let kept: String = elements(&text, piece).into_iter().map(|(_, element)| element).collect();
+            let content = |text: &str| text.replace(['[', ']', ',', ' ', '\n'], "");
+            assert!(!kept.contains('\n'));
+            assert_eq!(content(&kept), content(&text));
+        }
+    }
 }

@@ -221,4 +221,19 @@ mod tests {
         let decryptor = Header::parse(header).expect("a header").decryptor(&ARCHIVE_KEY);
         assert_eq!(decryptor.range(&(0..CHUNK_BYTES + 1), first), Err(EnvelopeError::Damaged));
     }
+
+    proptest::proptest! {
+        #[test]
+        fn fuzz_a_file_gives_its_content_or_nothing(
+            length in 1..300_usize,
+            at: proptest::sample::Index,
+            removed in 0..9_usize,
+            inserted in proptest::collection::vec(0..=u8::MAX, 0..9),
+        ) {
+            let (plain, sound) = file(length);
+            let (before, after) = sound.split_at(at.index(sound.len()));
+            let changed = [before, &inserted, after.get(removed..).unwrap_or_default()].concat();
+            assert_eq!(recover(&changed, &[key(1)]).ok(), (changed == sound).then_some(plain));
+        }
+    }
 }

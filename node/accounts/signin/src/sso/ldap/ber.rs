@@ -33,3 +33,35 @@ fn fits(mut elements: &[u8], levels: usize) -> bool {
     }
     true
 }
+
+#[cfg(test)]
+mod tests {
+    use ldap3::asn1::{StructureTag, parse_tag};
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn depth(tag: StructureTag) -> usize {
+        tag.expect_constructed().map_or(0, |inner| 1 + inner.into_iter().map(depth).max().unwrap_or(0))
+    }
+
+    proptest! {
+        #[test]
+        fn fuzz_the_library_finds_no_more_levels(
+            long_forms in prop::collection::vec(any::<bool>(), 1..2 * LDAP_DEPTH_MAX),
+            changes in prop::collection::vec(any::<(prop::sample::Index, u8)>(), 0..4),
+        ) {
+            let mut message = b"\x04\x01a".to_vec();
+            for is_long in long_forms {
+                let start: &[u8] = if is_long { &[0x30, LONG_FORM + 1] } else { &[0x30] };
+                message = [start, &[message.len() as u8], &message].concat();
+            }
+            for (at, byte) in changes {
+                *at.get_mut(&mut message) = byte;
+            }
+            if is_shallow(&message) && let Ok((_, tag)) = parse_tag(&message) {
+                prop_assert!(depth(tag) <= LDAP_DEPTH_MAX);
+            }
+        }
+    }
+}

@@ -216,3 +216,34 @@ impl Dictionary {
         self.terms.iter().map(|place| self.term(place)).take_while(|term| *term < WORDS_END)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        /// A member can sign anything, so the signature is passed over.
+        #[test]
+        fn fuzz_a_head_names_only_parts_that_it_describes(
+            dictionary in prop::collection::vec(0..4_u8, 1..12),
+            changes in prop::collection::vec(any::<(prop::sample::Index, u8)>(), 0..4),
+        ) {
+            let contents =
+                Contents { object: Hash::ZERO, minutes: vec![1..3, 7..900], dictionary, filter: vec![0; BLOCK_BYTES] };
+            let mut stored = contents.write(&SigningKey::from_bytes(&[7; 32]));
+            for (at, byte) in changes {
+                *at.get_mut(&mut stored) = byte;
+            }
+            let Ok(end) = Head::end(&stored) else { return Ok(()) };
+            let Some(head) = Head::read(&mut Reader(&stored[FRONT_BYTES..]), end) else { return Ok(()) };
+            prop_assert_eq!(head.page_at(head.filter_bytes() - 1).bytes.end, head.filter.end);
+            let part = head.dictionary().and_then(|part| stored.get(part.bytes));
+            if let Some(Ok(dictionary)) = part.map(|part| Dictionary::parse(&head, part)) {
+                let listed: usize = dictionary.terms.iter().map(|place| 1 + dictionary.term(place).len()).sum();
+                prop_assert_eq!(listed, head.dictionary_plain_bytes);
+            }
+        }
+    }
+}
