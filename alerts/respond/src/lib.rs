@@ -22,8 +22,8 @@ pub use action::{
     Action, ActionError, ActionKey, ActionKind, Decision, Failure, FollowUp, NoticeRecord, NotifiedIncident, Recorded,
 };
 pub use incidents::{
-    Acknowledged, Case, Ending, Incident, IncidentTimeouts, Incidents, LastNotified, MemberProblem, OWN_LABELS,
-    REFUSED_RULE, Resolved, SiteIncidents, State, TimelineEntry,
+    Acknowledged, Case, Ending, Incident, IncidentTimeouts, Incidents, Labelling, LastNotified, MemberProblem,
+    OWN_LABELS, REFUSED_RULE, Resolved, SiteIncidents, State, TimelineEntry,
 };
 pub use label_matcher::{LabelMatcher, LabelMatcherError, Labels};
 pub use notice::{Notice, Status};

@@ -52,6 +52,8 @@ pub const ALERT_PAIRS_MAX: usize = 128;
 pub const ALERT_TEXT_BYTES_MAX: usize = 4_096;
 /// Milliseconds for which a node waits for the labels of an alert before it notifies without them.
 pub const ALERT_LABELS_WAIT_MS_MAX: i64 = 10 * 60_000;
+/// The same for the incident of a rule about events, whose title and severity are known without them.
+pub const RULE_LABELS_WAIT_MS_MAX: i64 = 60_000;
 
 /// Incidents in one notification; the rest follow in the next.
 pub const NOTICE_INCIDENTS_MAX: usize = 1_000;

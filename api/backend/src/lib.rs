@@ -3,6 +3,7 @@
 //! `vigil-runtime` implements the traits, `vigil-api` calls them, and the command line reads the same types from JSON.
 //! Nothing here depends on an HTTP library.
 
+mod absence;
 mod access;
 mod accounts;
 mod actions;
@@ -77,6 +78,7 @@ mod verify;
 mod web;
 mod workflows;
 
+pub use absence::{Absence, Obstacle};
 pub use access::{Access, READER_CLASSES};
 pub use accounts::{
     AccountReport, AccountStore, GrantStatus, GroupRequest, GroupStatus, ListedSession, ProfileRequest, RoleRequest,

@@ -68,6 +68,9 @@ pub enum QueryFailure {
     /// The requested event was erased, and the caller may see its whole class.
     #[error("this event was erased")]
     Erased,
+    /// The requested event cannot be read for another reason, and the caller may see its whole class.
+    #[error("this event cannot be read, because {0}")]
+    Absent(crate::Absence),
     /// An internal error.
     #[error("{0}")]
     Failed(String),
@@ -100,6 +103,8 @@ pub struct TailStep {
     pub local_seq: u64,
     /// Number of events, matching or not, for which no member has answered.
     pub skipped: u64,
+    /// Number of events, matching or not, that were deleted before the tail reached them.
+    pub deleted: u64,
 }
 
 /// Receives batches as they become durable. A lagging receiver loses the oldest and is notified.

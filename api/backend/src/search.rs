@@ -33,7 +33,7 @@ pub trait SearchBackend: Send + Sync {
     /// Returns one event as a row, with `_id`. Returns `None` if no reachable node holds it or `permission` does not
     /// admit it; the two must be indistinguishable (see [`vigil_index::Row::event`]). An erased event is
     /// [`QueryFailure::Erased`] only for callers who may see its whole class, since for others it is no longer known
-    /// whether they could see it.
+    /// whether they could see it. The same holds for [`QueryFailure::Absent`].
     fn event(
         &self,
         id: EventId,
@@ -43,7 +43,8 @@ pub trait SearchBackend: Send + Sync {
         Box::pin(async move { Ok(rows.await?.pop().flatten()) })
     }
 
-    /// Like [`Self::event`], for each of these ids. Sorted ids are faster, because neighbours are read together.
+    /// Like [`Self::event`], for each of these ids, but an absent one is `None`. Sorted ids are faster, because
+    /// neighbours are read together.
     fn events(
         &self,
         ids: Vec<EventId>,
@@ -78,8 +79,8 @@ pub trait SearchBackend: Send + Sync {
         false
     }
 
-    /// Whether this node has deleted events of a class that other members may hold. A tail that resumes from a cursor
-    /// then catches up with [`Self::tail_step`].
+    /// Whether events of a class have left this node's disk. A tail that resumes from a cursor then catches up with
+    /// [`Self::tail_step`], which fetches them or reports them as deleted.
     fn lacks_past_events(&self, _class: Class) -> bool {
         false
     }

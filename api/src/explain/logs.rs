@@ -65,8 +65,10 @@ async fn evidence(reader: &Reader, question: &Question) -> Result<Vec<Row>, Fail
     for id in ids {
         match reader.deadline.limit(reader.app.backend.search().event(id, reader.permission.clone())).await? {
             Ok(Some(row)) => found.push(row),
-            Ok(None) | Err(QueryFailure::Erased) => {
-                reader.note("Some of the incident's events are erased, expired or not on this node.")
+            Ok(None) => reader.note("Some of the incident's events cannot be read."),
+            Err(QueryFailure::Erased) => reader.note("Some of the incident's events are erased."),
+            Err(QueryFailure::Absent(absence)) => {
+                reader.note(format!("One of the incident's events cannot be read, because {absence}."))
             }
             Err(failure) => return Err(failure.into()),
         }

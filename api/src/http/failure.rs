@@ -84,6 +84,8 @@ pub(crate) enum Failure {
     EventId(String),
     #[error("this node does not hold event `{id}`")]
     EventMissing { id: String, behind: String },
+    #[error("this event cannot be read, because {0}")]
+    EventAbsent(vigil_backend::Absence),
     #[error("this event was erased")]
     EventErased,
     #[error("not ready: {0}")]
@@ -208,7 +210,7 @@ impl Failure {
             Failure::QueryMemory(MemoryExceeded::WithOthers { .. }) => (StatusCode::TOO_MANY_REQUESTS, "query_memory"),
             Failure::QueryTimeout(_) => (StatusCode::GATEWAY_TIMEOUT, "timeout"),
             Failure::EventId(_) => (StatusCode::BAD_REQUEST, "bad_event_id"),
-            Failure::EventMissing { .. } => (StatusCode::NOT_FOUND, "no_such_event"),
+            Failure::EventMissing { .. } | Failure::EventAbsent(_) => (StatusCode::NOT_FOUND, "no_such_event"),
             Failure::EventErased => (StatusCode::GONE, "erased"),
             Failure::NotReady(_) => (StatusCode::SERVICE_UNAVAILABLE, "not_ready"),
             Failure::NotServing(_) => (StatusCode::SERVICE_UNAVAILABLE, "not_serving"),
@@ -271,6 +273,7 @@ impl Failure {
                 "try again after Retry-After seconds, narrow the query, or raise query.memory"
             }
             Failure::EventErased => "`vigil privacy status` shows what was erased, and when",
+            Failure::EventAbsent(absence) if absence.can_pass() => "try again later, and see: vigil peers",
             Failure::EventId(_) => "copy the `_id` of a row",
             Failure::EventMissing { behind, .. } if !behind.is_empty() => {
                 return Some(format!("this node is still replicating from {behind}; try again later"));

@@ -28,7 +28,8 @@ const HERE: &str = "_here";
 pub(super) fn routes(api: &mut Routes) {
     api.get("/v1/events/{id}", Need::Read, event, |op| {
         op.id("event").summary("Get an event");
-        op.details("Returns 404 if this node does not hold the event or the token may not see it.");
+        op.details("Looks on this node, at the holders and in cold storage. Returns 404 if the token may not see the event, or if \
+             it has expired, is lost or cannot be reached. The message says which to callers who may see its whole class.");
         op.path("id").about("The `_id` of a row, which is the same on every node: node.epoch.seq.class.offset");
         op.response(200).json::<crate::schemas::rows::Row>().about("The event");
         op.response(410).about(

@@ -12,7 +12,12 @@ fn tail(site: &Site, parameter: &str) -> impl Iterator<Item = Value> + use<> {
     tail_of(site, "level:error", parameter)
 }
 
-fn tail_of(site: &Site, query: &str, parameter: &str) -> impl Iterator<Item = Value> + use<> {
+pub(super) fn first_cursor(site: &Site) -> String {
+    let cursor = tail(site, "").find_map(|line| line["_cursor"].as_str().map(str::to_owned));
+    cursor.expect("a tail begins with its cursor")
+}
+
+pub(super) fn tail_of(site: &Site, query: &str, parameter: &str) -> impl Iterator<Item = Value> + use<> {
     let request = ureq::get(format!("{}/v1/tail?q={query}&cursors=true&{parameter}", site.node().url));
     let response = request.config().timeout_global(Some(std::time::Duration::from_secs(60))).build().call();
     let lines = BufReader::new(response.expect("the tail opens").into_body().into_reader()).lines();
@@ -39,8 +44,7 @@ fn a_tail_reports_the_past_events_for_which_no_holder_answers() {
 #[test]
 fn a_tail_resumes_with_the_events_that_a_small_node_has_dropped_meanwhile() {
     let mut cluster = Cluster::asking_members(&[("big", ""), ("small", "")]);
-    let cursor = tail(&cluster.sites[1], "").find_map(|line| line["_cursor"].as_str().map(str::to_owned));
-    let cursor = cursor.expect("a tail begins with its cursor");
+    let cursor = first_cursor(&cluster.sites[1]);
     cluster.sites[0].client().ingest(&events(0..8));
     wait_until_held(&cluster.sites[1], 8);
     cluster.sites[1].restart_with_settings("storage: {peer_age: 1d}");
@@ -54,7 +58,7 @@ fn a_tail_resumes_with_the_events_that_a_small_node_has_dropped_meanwhile() {
 #[test]
 fn a_gap_is_reported_once_although_the_events_before_it_are_sent_in_parts() {
     let mut cluster = Cluster::asking_members(&[("full", ""), ("edge", EDGE)]);
-    let cursor = tail(&cluster.sites[1], "").find_map(|line| line["_cursor"].as_str().map(str::to_owned)).unwrap();
+    let cursor = first_cursor(&cluster.sites[1]);
     cluster.sites[1].client().ingest(&events(0..200));
     cluster.sites[0].client().ingest(&events(200..208));
     wait_for(&cluster, 208);

@@ -89,16 +89,6 @@ impl AlertBook {
         all.filter(|(_, standing)| standing.ended.is_none())
     }
 
-    /// Makes [`AlertBook::changed_cases`] look again for the events of firing alerts that it did not find. A node that
-    /// catches up gets findings before events.
-    pub fn retry_unlabelled(&mut self) {
-        for (key, alert) in self.alerts.iter().filter(|(_, alert)| alert.details.is_none()) {
-            if let Some(standing) = alert.standing().filter(|standing| standing.ended.is_none()) {
-                self.changed.entry(key.clone()).or_insert(standing.since);
-            }
-        }
-    }
-
     /// Makes [`AlertBook::changed_cases`] read the details again of the alerts that have such an event.
     pub fn relabel(&mut self, is_affected: impl Fn(&EventId) -> bool) {
         for (key, alert) in &self.alerts {

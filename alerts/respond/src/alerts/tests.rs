@@ -131,7 +131,7 @@ fn a_node_notifies_as_soon_as_it_has_the_labels() {
     book.add(&firing(0, 0), second(0));
     let mut is_sent = |details: Option<AlertDetails>, from: i64| {
         let mut effects = Vec::new();
-        book.retry_unlabelled();
+        book.relabel(|_| true);
         for case in book.changed_cases(|_| details.clone()) {
             notifier.apply(Input::Case(case), second(from));
         }

@@ -200,6 +200,7 @@ pub struct Case {
     pub episode: Episode,
     /// `alertname`, `rule`, `severity`, and labels from the events. Never written to a log.
     pub labels: Labels,
+    pub labelling: Labelling,
     /// The values that labels had in release `d8d5714`, where they differ. Silences, routes and inhibitions read them.
     pub literal_labels: Labels,
     /// Further fields of its first event that may name assets, such as the user. Never written to a log.
@@ -222,6 +223,18 @@ pub struct Case {
     pub chart: Option<Arc<Chart>>,
     /// The node that all of its evidence comes from. Detection works that out only for restricted members.
     pub sole_site: Option<NodeId>,
+}
+
+/// Whether a case has the labels of its events.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Labelling {
+    /// It has them, or its events no longer exist.
+    #[default]
+    Done,
+    /// Another member or cold storage has its event, which is being fetched.
+    Fetching,
+    /// None of its events can be reached for now.
+    Unreachable,
 }
 
 /// How an incident ends if nobody resolves it.
@@ -271,6 +284,7 @@ impl Case {
         Case {
             episode,
             labels,
+            labelling: Labelling::Done,
             literal_labels: Labels::new(),
             subjects: Labels::new(),
             assets: Vec::new(),
@@ -359,9 +373,9 @@ impl Case {
         Case { sole_site: trouble.is_self_reported().then_some(*node), ..Case::new(episode, labels, description) }
     }
 
-    /// Whether it is an alert whose event this node cannot read.
+    /// Whether this node has yet to read the event with its labels, or cannot read that of an alert.
     pub fn lacks_labels(&self) -> bool {
-        self.alert.as_ref().is_some_and(|alert| alert.labels.is_empty())
+        self.labelling != Labelling::Done || self.alert.as_ref().is_some_and(|alert| alert.labels.is_empty())
     }
 
     /// Whether nodes report it on their own, rather than through a user's rule.

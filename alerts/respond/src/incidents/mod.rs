@@ -41,7 +41,7 @@ use vigil_model::{Class, Epoch, EventId, IncidentId, LogId, NodeId, NoticeId, Ti
 
 use crate::limits::{ACTIONS_MAX, INCIDENT_DAYS_MAX, INCIDENTS_MAX};
 
-pub use case::{Case, Ending, MemberProblem, OWN_LABELS, REFUSED_RULE};
+pub use case::{Case, Ending, Labelling, MemberProblem, OWN_LABELS, REFUSED_RULE};
 pub use decided::{Acknowledged, Resolved};
 pub use sites::SiteIncidents;
 pub use view::{Incident, IncidentTimeouts, State, TimelineEntry};
@@ -233,6 +233,11 @@ impl Incidents {
         self.shares.next_to_drop().map(|(_, record)| record.log.node)
     }
 
+    /// Returns the case with this id.
+    pub fn case(&self, id: &IncidentId) -> Option<&Case> {
+        self.cases.get(id).map(Arc::as_ref)
+    }
+
     /// Whether it holds exactly this case.
     pub fn has(&self, case: &Case) -> bool {
         self.cases.get(&case.episode.id).is_some_and(|known| **known == *case)
@@ -245,6 +250,7 @@ impl Incidents {
             let new = &case.episode;
             (&known.labels, known.late, known.ending) == (&case.labels, case.late, case.ending)
                 && (&old.aliases, old.from, old.severity) == (&new.aliases, new.from, new.severity)
+                && known.labelling == case.labelling
                 && known.assets == case.assets
                 && known.sole_site == case.sole_site
                 && old.withdrawn == new.withdrawn

@@ -1,4 +1,4 @@
-//! Decides how long a node leaves an alert whose labels it lacks to the other nodes.
+//! Decides how long a node leaves an incident whose labels it lacks to the other nodes.
 //!
 //! Without the labels it would apply the wrong routes and silences. But the nodes that have them may be gone, or have
 //! no receivers, and a page to the wrong receiver is better than none.
@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 use vigil_model::{IncidentId, NodeId, Timestamp};
 
 use crate::incidents::{Incident, Incidents};
-use crate::limits::ALERT_LABELS_WAIT_MS_MAX;
+use crate::limits::{ALERT_LABELS_WAIT_MS_MAX, RULE_LABELS_WAIT_MS_MAX};
 use crate::settings::Settings;
 
-/// The ongoing alerts whose labels this node lacks, and of which no other node has notified anyone.
+/// The ongoing incidents whose labels this node lacks, and of which no other node has notified anyone.
 #[derive(Debug, Default)]
 pub(super) struct LabelWaits {
     ends: BTreeMap<IncidentId, Timestamp>,
@@ -27,15 +27,19 @@ impl LabelWaits {
         me: NodeId,
         now: Timestamp,
     ) {
-        // The other half remains for notifying before the incident counts as late.
-        let latest_end = now.plus_millis((settings.page_within / 2).min(ALERT_LABELS_WAIT_MS_MAX));
         let is_waiting = |incident: &&Incident| {
             incident.case.lacks_labels()
                 && !incident.state.is_over()
                 && !incidents.is_announced_by_another(&incident.names, me)
         };
-        let end_of = |id: IncidentId| self.ends.get(&id).map_or(latest_end, |end| latest_end.min(*end));
-        self.ends = surveyed.iter().filter(is_waiting).map(|incident| (incident.id, end_of(incident.id))).collect();
+        let end_of = |incident: &Incident| {
+            let longest =
+                if incident.case.alert.is_some() { ALERT_LABELS_WAIT_MS_MAX } else { RULE_LABELS_WAIT_MS_MAX };
+            // The other half remains for notifying before the incident counts as late.
+            let latest_end = now.plus_millis((settings.page_within / 2).min(longest));
+            self.ends.get(&incident.id).map_or(latest_end, |end| latest_end.min(*end))
+        };
+        self.ends = surveyed.iter().filter(is_waiting).map(|incident| (incident.id, end_of(incident))).collect();
     }
 
     /// Whether this node must not notify of an incident for lack of its labels.

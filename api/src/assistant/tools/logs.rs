@@ -52,7 +52,8 @@ pub(super) async fn existing(input: &Input<'_>, ids: &[String]) -> Result<Vec<It
     for id in ids {
         match lookup(input, id).await {
             Ok(item) => items.push(item),
-            Err(Failure::EventMissing { .. } | Failure::EventErased | Failure::Denied(_)) => {}
+            Err(Failure::EventMissing { .. } | Failure::EventAbsent(_) | Failure::EventErased | Failure::Denied(_)) => {
+            }
             Err(failure) => return Err(failure),
         }
     }

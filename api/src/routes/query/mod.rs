@@ -281,6 +281,7 @@ impl From<QueryFailure> for Failure {
             QueryFailure::Query(_) => Failure::Query(text),
             QueryFailure::Busy { .. } => Failure::QueryBusy(text),
             QueryFailure::Erased => Failure::EventErased,
+            QueryFailure::Absent(absence) => Failure::EventAbsent(absence),
         }
     }
 }

@@ -263,9 +263,9 @@ impl Follower {
             return None;
         }
         let mut out = Vec::new();
-        self.report_skipped(step.skipped, &mut out);
+        self.report_skipped(step.skipped + step.deleted, &mut out);
         if self.show(step.batches.clone(), &mut out).await? == Shown::Part {
-            self.unfinished = Some(TailStep { skipped: 0, ..step });
+            self.unfinished = Some(TailStep { skipped: 0, deleted: 0, ..step });
             return Some(Bytes::from(out));
         }
         if step.local_seq > floor {

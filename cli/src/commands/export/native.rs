@@ -37,9 +37,9 @@ pub(super) fn write(context: &Context, args: &ExportArgs, part: &Path) -> Result
         return Ok(Exit::Ok);
     }
     let left_out = count_text(totals.left_out);
-    context
-        .style
-        .note(&format!("{left_out} bodies are not in it: they are missing here, were dropped, or are damaged"));
+    context.style.note(&format!(
+        "{left_out} bodies are not in it: they have expired, are in cold storage, or no connected member has them"
+    ));
     Ok(Exit::Partial)
 }
 

@@ -8,6 +8,7 @@ use vigil_backend::Change;
 use vigil_crdt::LogStore;
 use vigil_model::LogId;
 
+use super::evidence::Evidence;
 use super::notifying::CallQueue;
 use super::rules::Rules;
 use super::state::AlertState;
@@ -16,7 +17,7 @@ use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::shared::Shared;
 use crate::base::writing::admin::Admin;
-use crate::index::search::queries::Queries;
+use crate::index::reader::LogReader;
 use crate::node::briefing::Briefing;
 
 #[derive(Clone)]
@@ -31,7 +32,8 @@ pub(super) struct AlertContext {
     pub(super) rows: Arc<PeerRows>,
     pub(super) shared: Arc<Shared>,
     pub(super) state: Arc<AlertState>,
-    pub(super) queries: Arc<Queries>,
+    pub(super) reader: Arc<LogReader>,
+    pub(super) evidence: Arc<Evidence>,
     pub(super) briefing: Arc<Briefing>,
     pub(super) rules: Arc<Rules>,
     /// The queue of the notifying worker.

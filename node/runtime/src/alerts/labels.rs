@@ -6,14 +6,15 @@ use vigil_model::common::CommonField;
 use vigil_model::{Episode, EventId, Record, Records};
 use vigil_query::Fields;
 use vigil_query::common::literal_name;
-use vigil_respond::Labels;
 use vigil_respond::limits::LABEL_TEST_BYTES_MAX;
+use vigil_respond::{Labelling, Labels};
 
+use super::evidence::Answer;
 use crate::alerts::forwarded;
 use crate::base::cluster::members::Members;
-use crate::index::search::source::{FoundEvent, Source};
+use crate::index::search::source::FoundEvent;
 
-/// Number of events to try, since erased or dropped ones are unreadable.
+/// Number of events to try, since erased or expired ones are unreadable.
 const EVENTS_TRIED_MAX: usize = 8;
 
 /// The fields that gave the label `host` in release `d8d5714`, whose silences and routes may still be in force.
@@ -29,6 +30,7 @@ pub(super) struct EventLabels {
     pub(super) shown: Labels,
     pub(super) literal: Labels,
     pub(super) subjects: Labels,
+    pub(super) labelling: Labelling,
 }
 
 /// Returns the host and the rule's group-by fields from the first event that is still readable.
@@ -37,13 +39,14 @@ pub(super) struct EventLabels {
 pub(super) fn labels(
     episode: &Episode,
     rule: Option<&Rule>,
-    source: &Source,
+    look_up: &dyn Fn(&EventId) -> Answer,
     erasures: &Erasures,
     members: &Members,
 ) -> EventLabels {
     let evidence = episode.evidence.iter().filter(|id| !erasures.contains(id)).take(EVENTS_TRIED_MAX);
-    let Some((id, event)) = evidence.into_iter().find_map(|id| Some((id, readable(source, id)?))) else {
-        return EventLabels::default();
+    let (id, event) = match first_readable(evidence, look_up) {
+        Ok(found) => found,
+        Err(labelling) => return EventLabels { labelling, ..EventLabels::default() },
     };
     let Some(record) = event.record() else { return EventLabels::default() };
     let sited = with_site(&record, &members.name(&id.log.node));
@@ -74,7 +77,7 @@ pub(super) fn labels(
     let is_single_event = rule.is_some_and(|rule| matches!(rule.kind, RuleKind::Match(_)));
     let fields = if is_single_event { &SUBJECTS[..] } else { &[] };
     let subjects = fields.iter().filter_map(|name| Some(((*name).to_owned(), non_empty(name)?))).collect();
-    EventLabels { shown, literal, subjects }
+    EventLabels { shown, literal, subjects, labelling: Labelling::Done }
 }
 
 /// Returns the event of a parsed line that the rule matched, or all of them if that cannot be determined, as for a
@@ -95,8 +98,21 @@ fn bounded(text: &str) -> String {
     text[..end].to_owned()
 }
 
-fn readable(source: &Source, id: &EventId) -> Option<FoundEvent> {
-    source.find(id).ok()?.filter(|event| event.record().is_some())
+/// Returns the first event that can be read. One that is being fetched is waited for, so that all nodes choose the same.
+fn first_readable<'e>(
+    evidence: impl Iterator<Item = &'e EventId>,
+    look_up: &dyn Fn(&EventId) -> Answer,
+) -> Result<(&'e EventId, FoundEvent), Labelling> {
+    let mut labelling = Labelling::Done;
+    for id in evidence {
+        match look_up(id) {
+            Answer::Found(event) => return Ok((id, event)),
+            Answer::Fetching => return Err(Labelling::Fetching),
+            Answer::Unreachable => labelling = Labelling::Unreachable,
+            Answer::Gone => {}
+        }
+    }
+    Err(labelling)
 }
 
 fn group_by(rule: &Rule) -> &[String] {

@@ -6,6 +6,7 @@ pub mod backtest;
 pub(crate) mod briefing;
 mod context;
 mod detection;
+mod evidence;
 mod findings;
 pub(crate) mod fork_alerts;
 pub mod forwarded;

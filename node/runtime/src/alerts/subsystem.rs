@@ -12,6 +12,7 @@ use vigil_detect::{Figure, Rule, RuleKind, ValueForm, WindowTest};
 
 use super::assets::{self, Assets};
 use super::context::AlertContext;
+use super::evidence::Evidence;
 use super::notifying::{self, CallQueue, IncidentService};
 use super::routing::Alerting;
 use super::rules::{self, Rules};
@@ -20,7 +21,7 @@ use crate::base::error::RunError;
 use crate::base::metrics;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::worker::Latch;
-use crate::index::search::queries::Queries;
+use crate::index::reader::LogReader;
 use crate::node::briefing::Briefing;
 
 /// Number of incident changes that a subscriber may lag behind before it skips some.
@@ -40,10 +41,11 @@ impl Alerts {
         alerting: Alerting,
         assets: Arc<Assets>,
         briefing: Arc<Briefing>,
-        queries: Arc<Queries>,
+        reader: Arc<LogReader>,
         rules: Arc<Rules>,
         begins_after: u64,
     ) -> Alerts {
+        let calls = CallQueue::new();
         let context = AlertContext {
             log: foundation.identity.log,
             identity: foundation.identity.clone(),
@@ -53,10 +55,11 @@ impl Alerts {
             rows: foundation.rows.clone(),
             shared: foundation.shared.clone(),
             state: Arc::new(AlertState::new(alerting, assets, foundation.settings.outbound.clone())),
-            queries,
+            evidence: Evidence::new(reader.clone(), foundation.members.clone(), calls.clone()),
+            reader,
             briefing,
             rules,
-            calls: CallQueue::new(),
+            calls,
             changes: broadcast::Sender::new(CHANGES_QUEUE),
             begins_after,
             data_dir: foundation.settings.data_dir.clone(),
@@ -150,6 +153,7 @@ impl Subsystem for Alerts {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         rules::follow(self.context.rules.clone(), tasks);
         assets::start_upkeep(self.context.state.assets.clone(), tasks);
+        self.context.evidence.start(tasks);
         *self.workers.get_mut() = Some(notifying::start(&self.context, &self.stop, tasks));
         Ok(())
     }

@@ -44,6 +44,12 @@ pub(crate) const UNANSWERED_HEADERS_MAX: u64 = 20_000;
 pub(crate) const FETCHED_BLOCKS_MAX: usize = 1_024;
 /// Bytes of the records that one holder sends for such a request.
 pub(crate) const FETCHED_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// Bodies that fit into the reply to such a request, however large they are.
+pub(crate) const BODIES_AT_ONCE: usize = FETCHED_BYTES_MAX / vigil_model::limits::ENCODED_BODY_BYTES_MAX;
+const _: () = assert!(BODIES_AT_ONCE > 0 && BODIES_AT_ONCE <= FETCHED_BLOCKS_MAX);
+/// Events of other members that are kept or awaited for the labels of incidents, and their bytes.
+pub(crate) const EVIDENCE_EVENTS_MAX: usize = 200_000;
+pub(crate) const EVIDENCE_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Queued reads of series of one client; further ones are refused immediately.
 pub(crate) const SERIES_READS_WAITING_MAX: usize = 1_024;
 /// Stack of a query's own thread. The deepest PromQL needs about 1 MiB, and pages that are not touched cost nothing.

@@ -12,4 +12,5 @@ pub(crate) mod placement;
 pub(crate) mod pruning;
 pub(crate) mod rebuild;
 pub(crate) mod retention;
+pub(crate) mod signed_bodies;
 pub(crate) mod wire;

@@ -39,11 +39,10 @@ pub(crate) struct ErasureSubsystem {
     pub(super) data_dir: PathBuf,
     members: Arc<Members>,
     rows: Arc<PeerRows>,
-    queries: Arc<Queries>,
 }
 
 impl ErasureSubsystem {
-    pub(crate) fn new(foundation: &Foundation, privacy: Arc<Privacy>, queries: Arc<Queries>) -> ErasureSubsystem {
+    pub(crate) fn new(foundation: &Foundation, privacy: Arc<Privacy>, queries: &Queries) -> ErasureSubsystem {
         ErasureSubsystem {
             privacy,
             identity: foundation.identity.clone(),
@@ -54,7 +53,6 @@ impl ErasureSubsystem {
             data_dir: foundation.settings.data_dir.clone(),
             members: foundation.members.clone(),
             rows: foundation.rows.clone(),
-            queries,
         }
     }
 }
@@ -86,8 +84,7 @@ impl Subsystem for ErasureSubsystem {
 impl ErasureBackend for ErasureSubsystem {
     fn held(&self, ids: Vec<EventId>) -> Boxed<'static, Result<u64, QueryFailure>> {
         let privacy = self.privacy.clone();
-        let source = self.queries.source();
-        Box::pin(async move { blocking(move || privacy.held(&source, &ids)).await? })
+        Box::pin(async move { blocking(move || privacy.held(&ids)).await? })
     }
 
     fn find_series(&self, permitted: PermittedQuery) -> Boxed<'static, Result<SeriesMatches, QueryFailure>> {

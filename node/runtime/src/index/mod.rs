@@ -2,6 +2,7 @@
 
 pub(crate) mod indexing;
 pub(crate) mod promql;
+pub(crate) mod reader;
 pub(crate) mod remote;
 pub(crate) mod scraping;
 pub(crate) mod search;

@@ -57,6 +57,7 @@ use crate::gossip::replication::service::Replication;
 use crate::index::indexing::follower::Published;
 use crate::index::indexing::progress::IndexProgress;
 use crate::index::promql::Promql;
+use crate::index::reader::{LogReader, Places};
 use crate::index::remote::Remote;
 use crate::index::scraping::Scraping;
 use crate::index::search::admission::Admission;
@@ -132,15 +133,15 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         alerting,
         assets,
         briefing.clone(),
-        queries.clone(),
+        queries.reader.clone(),
         rules.clone(),
         parts.recovered.local_seq,
     );
-    let backups = BackupService::new(foundation, parts.cold_storage.clone());
+    let backups = BackupService::new(foundation, parts.cold_storage.clone(), queries.reader.clone());
     let cold_storage = ColdStorageSubsystem { cold_storage: parts.cold_storage.clone(), last_sealed };
     let encryption = Encryption::new(parts.cipher.is_some(), parts.encryptor);
-    let erasure = ErasureSubsystem::new(foundation, privacy, queries.clone());
-    let evidence = EvidenceService::new(foundation);
+    let erasure = ErasureSubsystem::new(foundation, privacy, &queries);
+    let evidence = EvidenceService::new(foundation, queries.reader.clone());
     let input_state = Arc::new(InputState::default());
     let lake = LakeSubsystem(parts.lake.clone());
     let language_model = LanguageModel::new(foundation);
@@ -295,7 +296,16 @@ fn queries(foundation: &Foundation, parts: &Parts) -> Result<Arc<Queries>, RunEr
     let memory = crate::index::search::queries::memory_budget(&settings.query);
     let erasure_mask = parts.erasing.erasure_mask.clone();
     let remote = Remote::new(foundation, parts.buffer.clone(), parts.retention.clone(), erasure_mask, memory.clone());
+    let places = Places {
+        buffer: parts.buffer.clone(),
+        erasure_mask: parts.erasing.erasure_mask.clone(),
+        retention: parts.retention.clone(),
+        remote: remote.clone(),
+        cold_storage: parts.cold_storage.clone(),
+        memory: memory.clone(),
+    };
     Ok(Arc::new(Queries {
+        reader: LogReader::new(foundation, places),
         pool: Pool::start(settings.query.threads)?,
         store: store.clone(),
         buffer: parts.buffer.clone(),

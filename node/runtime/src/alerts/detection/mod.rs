@@ -216,7 +216,7 @@ impl Detector {
             self.upto = self.upto.max(now);
             return;
         }
-        let batches = match self.context.queries.source().batches_after(self.seen, STEP_BYTES) {
+        let batches = match self.context.reader.arrivals_after(self.seen, STEP_BYTES) {
             Ok(batches) => batches,
             Err(error) => return tracing::error!(%error, "detection cannot read the log; retrying"),
         };
@@ -266,12 +266,12 @@ impl Detector {
         if changed.is_empty() {
             return Vec::new();
         }
-        let source = context.queries.source();
+        let look_up = context.evidence.lookups();
         let case = |mut revision: Revision| {
             let sole_site = episode_builder.attribute(&mut revision, &control);
             let Revision { episode, late, at_least } = revision;
             let rule = episode_builder.rule(&episode.rule);
-            let labels = labels(&episode, rule, &source, control.erasures(), &context.members);
+            let labels = labels(&episode, rule, &look_up, control.erasures(), &context.members);
             let mut description = rule.map(|rule| rule.description.clone()).unwrap_or_default();
             let observation = episode_builder.observation(&episode);
             if let Some(observation) = &observation {
@@ -291,6 +291,7 @@ impl Detector {
                 ending,
                 sole_site,
                 chart: observation.map(|observation| observation.chart.into()),
+                labelling: labels.labelling,
                 literal_labels: labels.literal,
                 subjects: labels.subjects,
                 ..Case::new(episode, labels.shown, description)

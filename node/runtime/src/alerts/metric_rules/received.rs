@@ -9,6 +9,7 @@ use vigil_respond::alerts::{ALERT_NAME, AlertBook, AlertDetails, AlertKey, Alert
 
 use super::reporter::Reporter;
 use crate::base::clock;
+use crate::crdt::signed_bodies::ColdReads;
 use crate::index::search::queries::Queries;
 
 /// The part of an incident's rule id that stands for all senders.
@@ -30,11 +31,12 @@ pub(super) async fn report(
 ) -> Result<(), Refusal> {
     let ids: Vec<EventId> = blocks.iter().flat_map(|block| event_ids(log, block)).collect();
     let read = reporter.with_book(move |book| {
-        let events = queries.source().find_all(&ids).map_err(|error| Refusal::Store(error.to_string()))?;
+        let events = queries.reader.events(&ids, ColdReads::Never, &queries.supervise());
+        let events = events.map_err(|error| Refusal::Store(error.to_string()))?;
         let now = clock::now();
         let origin = if queries.members.is_restricted() { origin_of_site(log.node) } else { ORIGIN.to_owned() };
         let reports =
-            ids.iter().zip(events).filter_map(|(id, event)| report_of(*id, &event?.record()?, &origin, book, now));
+            ids.iter().zip(events).filter_map(|(id, event)| report_of(*id, &event.ok()?.record()?, &origin, book, now));
         Ok::<_, Refusal>(reports.collect())
     });
     reporter.write_reports(read.await??).await

@@ -149,7 +149,6 @@ fn start_task(shared: &Arc<MetricRules>, group: Arc<Group>) -> watch::Sender<Arc
 impl Sweep {
     fn run(&self, book: &mut AlertBook) -> Vec<AlertReport> {
         book.forget(self.now);
-        book.retry_unlabelled();
         let state = ReportedState::Resolved { ended: self.now };
         let abandoned = book.open().filter(|(key, standing)| self.is_abandoned(key, standing));
         abandoned.map(|(key, open)| AlertReport { key: key.clone(), since: open.since, at: self.now, state }).collect()

@@ -9,25 +9,25 @@ use vigil_respond::alerts::AlertDetails;
 
 use super::Responder;
 use super::records::is_alert_of_site;
+use crate::alerts::evidence::Answer;
 
 impl Responder {
     /// Tells the notifier of the alerts that have changed, with the labels of their events.
     pub(super) fn follow_alerts(&mut self) {
         let state = self.context.state.clone();
         let cases = {
-            let source = LazyCell::new(|| self.context.queries.source());
+            let look_up = LazyCell::new(|| self.context.evidence.lookups());
             state.book.lock().changed_cases(|id: &EventId| {
                 if self.erasures.contains(id) {
                     return None;
                 }
-                let event = source.find(id).ok()??;
+                let Answer::Found(event) = (*look_up)(id) else { return None };
                 Some(AlertDetails::read(&event.record()?))
             })
         };
         for mut case in cases {
             let reporter = case.episode.evidence.first().map(|event| event.log.node);
             case.sole_site = reporter.filter(|site| is_alert_of_site(&case.episode.rule, *site));
-            // An event that is still missing is looked for again and again.
             if !self.notifier.memory().has(&case) {
                 self.inform_notifier(Input::Case(case));
             }

@@ -18,6 +18,7 @@ mod member_problems;
 mod paging_service;
 mod queue;
 mod records;
+mod relabelling;
 mod reports;
 mod responses;
 mod restricted;
@@ -35,7 +36,7 @@ use vigil_backend::Change;
 use vigil_crdt::StoreError;
 use vigil_crdt::control::Erasures;
 use vigil_detect::Rule;
-use vigil_model::{BlockRef, Class, EventId, LogId, Timestamp};
+use vigil_model::{Class, LogId, Timestamp};
 use vigil_respond::limits::{INCIDENT_DAYS_MAX, INCIDENTS_MAX};
 use vigil_respond::{Action, ActionKind, Case, Effect, Handovers, Input, Notice, Notifier};
 
@@ -49,7 +50,6 @@ use self::withheld::WithheldLog;
 pub(super) use self::workers::start;
 use super::context::AlertContext;
 use super::detection::Detected;
-use super::labels::labels;
 use super::outbox::{BUSY, GATHER, Outbox};
 use super::overflow::Overflow;
 use super::rules::ActiveRules;
@@ -213,6 +213,7 @@ impl Responder {
             self.context.state.incident_revision.fetch_add(1, Ordering::Relaxed);
         }
         self.follow_erasures();
+        self.follow_evidence();
         self.follow_log();
         self.follow_briefing();
         self.follow_alerts();
@@ -263,8 +264,7 @@ impl Responder {
             self.change_rules(detected.rules);
         }
         for case in detected.cases {
-            // Its labels may have been read before an erasure that has arrived since.
-            let case = if self.has_erased_evidence(&case) { self.relabelled(case) } else { case };
+            let case = self.with_current_labels(case);
             self.inform_notifier(Input::Case(case));
         }
         self.notifier.set_detected_until(detected.until);
@@ -285,66 +285,6 @@ impl Responder {
 
     fn rule(&self, id: &str) -> Option<&Rule> {
         self.rule_indexes.get(id).map(|index| &self.rules.rules[*index])
-    }
-
-    /// Recomputes the labels that may hold values of erased events. This does not wait for detection, which may be far
-    /// behind.
-    fn follow_erasures(&mut self) {
-        let control = self.context.members.snapshot();
-        if self.erasures.is_same(control.erasures()) {
-            return;
-        }
-        let before = std::mem::replace(&mut self.erasures, control.erasures().clone());
-        self.forget_destroyed_actions();
-        // Other cases keep their labels: the rest of their evidence may have expired since.
-        let is_newly_erased =
-            |id: &EventId| id.class == Class::Logs && self.erasures.contains(id) && !before.contains(id);
-        self.context.state.book.lock().relabel(is_newly_erased);
-        let of_detection = self.notifier.memory().cases().filter(|case| case.alert.is_none());
-        let touched = of_detection.filter(|case| case.episode.evidence.iter().any(is_newly_erased));
-        let relabelled: Vec<Case> = touched.map(|case| self.relabelled((**case).clone())).collect();
-        relabelled.into_iter().for_each(|case| self.inform_notifier(Input::Case(case)));
-    }
-
-    /// Drops silences and decisions once the log has lost them, so that a legal hold keeps them here too. This node's
-    /// receipt changes the erasures, so it happens before a request is seen as done.
-    fn forget_destroyed_actions(&mut self) {
-        let store = &self.context.store;
-        let is_stored = |id: &EventId| {
-            let Some(log) = store.log_number(&id.log) else { return false };
-            matches!(store.erased(BlockRef { log, seq: id.seq }, id.class), Ok(Some(gone)) if !gone.contains(&id.offset))
-        };
-        if self.notifier.forget_erased(|id| self.erasures.contains(id) && !is_stored(id), clock::now()) {
-            self.context.state.incident_revision.fetch_add(1, Ordering::Relaxed);
-            self.context.state.silence_revision.fetch_add(1, Ordering::Relaxed);
-        }
-    }
-
-    fn has_erased_evidence(&self, case: &Case) -> bool {
-        let is_erased = |id: &EventId| id.class == Class::Logs && self.erasures.contains(id);
-        !self.erasures.is_empty() && case.episode.evidence.iter().any(is_erased)
-    }
-
-    fn relabelled(&self, case: Case) -> Case {
-        let Case { episode, description, late, at_least, arrived, ending, chart, sole_site, .. } = case;
-        let labels = labels(
-            &episode,
-            self.rule(&episode.rule),
-            &self.context.queries.source(),
-            &self.erasures,
-            &self.context.members,
-        );
-        Case {
-            late,
-            at_least,
-            arrived,
-            ending,
-            chart,
-            sole_site,
-            literal_labels: labels.literal,
-            subjects: labels.subjects,
-            ..Case::new(episode, labels.shown, description)
-        }
     }
 
     fn note_overflow(&self, now: Timestamp) {

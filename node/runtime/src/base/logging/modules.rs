@@ -34,6 +34,7 @@ pub(super) fn targets(module: LogModule) -> &'static [&'static str] {
         LogModule::Queries => &[
             "vigil_runtime::index::search",
             "vigil_runtime::base::calls",
+            "vigil_runtime::index::reader",
             "vigil_runtime::index::remote",
             "vigil_runtime::alerts::language_model",
             "vigil_runtime::index::promql",

@@ -1,4 +1,4 @@
-//! Selects the blocks of an archive and streams them from the store, with backpressure.
+//! Selects the blocks of an archive and streams them with their bodies, wherever those are, with backpressure.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -7,22 +7,26 @@ use std::sync::Arc;
 
 use futures::{StreamExt, stream};
 use tokio::sync::mpsc;
-use vigil_backend::{ArchiveSelection, ClusterFailure, FailureKind, Pieces, fail};
+use vigil_backend::{Absence, ArchiveSelection, ClusterFailure, FailureKind, Obstacle, Pieces, fail};
 use vigil_crdt::archive::{Encoder, Manifest, Stretch};
 use vigil_crdt::limits::ARCHIVE_LOGS_MAX;
 use vigil_crdt::subtrees::Subtrees;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
-use vigil_crdt::{Layout, LogHead, LogStore, StoreError, Summary};
+use vigil_crdt::{EncodedBody, Layout, LogHead, LogStore, StoreError, Summary};
 use vigil_model::{BlockRef, Class, ClassSet, ClusterId, LogNumber, NodeId};
 
 use crate::base::clock;
 use crate::base::follower::LogFollower;
 use crate::base::headers::{self, held, sealed, sealed_before};
+use crate::crdt::signed_bodies::{BlockId, ColdReads, SignedBodies};
 
 /// Bytes buffered before a chunk is sent.
 const PIECE_BYTES: usize = 256 * 1024;
 /// Maximum number of chunks queued for the consumer.
 const PIECES_WAITING: usize = 4;
+/// Blocks whose bodies are read together.
+const BLOCKS_AT_ONCE: usize = 64;
+const _: () = assert!(BLOCKS_AT_ONCE <= crate::base::limits::BODIES_AT_ONCE);
 
 /// Why an archive was not written to its file.
 #[derive(Debug, thiserror::Error)]
@@ -45,15 +49,29 @@ pub fn control_of(
     let made = store.log_heads().iter().map(sealed).max();
     let classes = ClassSet::one(Class::Control).with(Class::Audit);
     let choice = ArchiveSelection { classes, logs: Vec::new(), nodes: Vec::new(), from: None, to: None };
-    let mut selection = Selection::choose(store, cluster, node, &choice, &[])?;
+    let mut selection = Selection::choose(store.clone(), cluster, node, &choice, &[])?;
     selection.manifest.made = made.expect("a store without a log has no blocks to choose");
     let mut wrote = Ok(());
-    selection.write(|piece| {
+    selection.write(&ClosedStore(store), |piece| {
         wrote = file.write_all(&piece);
         wrote.is_ok()
     })?;
     wrote?;
     Ok(file.sync_all()?)
+}
+
+/// A store that no node has open, so that there is nowhere else to look.
+struct ClosedStore(Arc<dyn LogStore>);
+
+impl SignedBodies for ClosedStore {
+    fn signed_bodies(&self, class: Class, blocks: &[BlockId], _: ColdReads) -> Vec<Result<EncodedBody, Absence>> {
+        let read = |(log, seq): &BlockId| {
+            let block = BlockRef { log: self.0.log_number(log).ok_or(Absence::Unknown)?, seq: *seq };
+            let failed = |error: StoreError| Absence::Unreachable(Obstacle::Failed(error.to_string()));
+            self.0.encoded(block, class, Layout::Frames).map_err(failed)?.ok_or(Absence::Unknown)
+        };
+        blocks.iter().map(read).collect()
+    }
 }
 
 /// The blocks selected for an archive.
@@ -107,10 +125,10 @@ impl Selection {
     }
 
     /// Streams the archive. An error item ends the stream and leaves the archive without its end marker.
-    pub(crate) fn stream(self) -> Pieces {
+    pub(crate) fn stream(self, reader: Arc<dyn SignedBodies>) -> Pieces {
         let (pieces, taken) = mpsc::channel(PIECES_WAITING);
         tokio::task::spawn_blocking(move || {
-            if let Err(error) = self.write(|piece| pieces.blocking_send(Ok(piece)).is_ok()) {
+            if let Err(error) = self.write(&*reader, |piece| pieces.blocking_send(Ok(piece)).is_ok()) {
                 tracing::warn!(%error, "an archive export was aborted");
                 // The consumer may have disconnected.
                 let _ = pieces.blocking_send(Err(error));
@@ -121,19 +139,22 @@ impl Selection {
 
     /// Writes blocks in local sequence order, in which each log's seqs ascend and follow the admission of its author.
     /// Stops early when `take` returns `false`.
-    fn write(&self, mut take: impl FnMut(Vec<u8>) -> bool) -> Result<(), StoreError> {
+    fn write(&self, reader: &dyn SignedBodies, mut take: impl FnMut(Vec<u8>) -> bool) -> Result<(), StoreError> {
         let (mut encoder, mut piece) = Encoder::begin(&self.manifest);
         let mut left: u64 = self.stretches.values().map(|(first, until)| until - first).sum();
         let mut follower = LogFollower::default();
         while left > 0 {
             let pruned = || StoreError::Io("headers were pruned during the export; start it again".to_owned());
             let rows = follower.next_blocks(&*self.store, u64::MAX)?.ok_or_else(pruned)?;
-            for row in rows.iter().filter(|row| !row.backfill && self.has(row.block)) {
-                let (frame, left_out) = self.frame(row.block)?;
-                piece.extend(encoder.block(&frame, left_out));
-                left -= 1;
-                if piece.len() >= PIECE_BYTES && !take(std::mem::take(&mut piece)) {
-                    return Ok(());
+            let selected = rows.iter().filter(|row| !row.backfill && self.has(row.block));
+            let selected: Vec<BlockRef> = selected.map(|row| row.block).collect();
+            for blocks in selected.chunks(BLOCKS_AT_ONCE) {
+                for (frame, left_out) in self.frames(reader, blocks)? {
+                    piece.extend(encoder.block(&frame, left_out));
+                    left -= 1;
+                    if piece.len() >= PIECE_BYTES && !take(std::mem::take(&mut piece)) {
+                        return Ok(());
+                    }
                 }
             }
         }
@@ -146,24 +167,30 @@ impl Selection {
         self.stretches.get(&block.log).is_some_and(|(first, until)| (*first..*until).contains(&block.seq))
     }
 
-    /// Returns a block with the selected bodies that are stored locally, and the number of those missing.
-    fn frame(&self, at: BlockRef) -> Result<(BlockFrame, u64), StoreError> {
-        // A header that was pruned since the selection must end the archive with an error.
-        let header = held(&*self.store, at.log, at.seq)?;
-        let listed: ClassSet = header.header.bodies.iter().map(|body| body.class).collect();
-        let mut bodies = Vec::new();
-        let mut left_out = 0;
-        for class in listed.common(self.manifest.classes).iter() {
-            match self.store.encoded(at, class, Layout::Frames) {
-                Ok(Some(body)) => bodies.push((class, WireBody::Encoded(body.0))),
-                Ok(None) => left_out += 1,
-                Err(error) => {
-                    tracing::warn!(%error, "a damaged body is left out of an archive");
-                    left_out += 1;
+    /// Returns each block with its selected bodies, and the number of those that cannot be read.
+    fn frames(&self, reader: &dyn SignedBodies, blocks: &[BlockRef]) -> Result<Vec<(BlockFrame, u64)>, StoreError> {
+        let mut frames = Vec::new();
+        for block in blocks {
+            // A header that was pruned since the selection must end the archive with an error.
+            frames.push((BlockFrame::block(held(&*self.store, block.log, block.seq)?, Vec::new()), 0));
+        }
+        let lists = |frame: &BlockFrame, class| frame.header.iter().any(|signed| signed.header.body(class).is_some());
+        for class in self.manifest.classes.iter() {
+            let listing: Vec<_> = frames.iter_mut().filter(|(frame, _)| lists(frame, class)).collect();
+            let ids: Vec<BlockId> = listing.iter().map(|(frame, _)| (frame.log, frame.seq)).collect();
+            let bodies = reader.signed_bodies(class, &ids, ColdReads::LikeQueries);
+            for ((frame, left_out), body) in listing.into_iter().zip(bodies) {
+                match body {
+                    Ok(body) => frame.bodies.push((class, WireBody::Encoded(body.0))),
+                    Err(Absence::Unreachable(Obstacle::Failed(error))) => {
+                        tracing::warn!(%error, "an unreadable body is left out of an archive");
+                        *left_out += 1;
+                    }
+                    Err(_) => *left_out += 1,
                 }
             }
         }
-        Ok((BlockFrame::block(header, bodies), left_out))
+        Ok(frames)
     }
 }
 

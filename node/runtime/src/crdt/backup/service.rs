@@ -33,6 +33,7 @@ use crate::base::worker::Plan;
 use crate::base::writing::admin::Admin;
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::cold_storage::{ColdStorage, Repairs};
+use crate::crdt::signed_bodies::SignedBodies;
 
 /// How long changes of the control records gather before backups are compared with the erasures.
 const GATHER: Duration = Duration::from_secs(1);
@@ -47,6 +48,7 @@ pub(crate) struct BackupService {
     pub(crate) core: Sender<CoreMessage>,
     pub(crate) data_dir: PathBuf,
     pub(crate) cold_storage: Arc<ColdStorage>,
+    reader: Arc<dyn SignedBodies>,
     /// Progress of the running backup, if any.
     pub(super) running: Arc<Mutex<Option<Arc<Progress>>>>,
     /// The state of scheduled backups; `None` without a schedule.
@@ -57,8 +59,13 @@ pub(crate) struct BackupService {
 }
 
 impl BackupService {
-    pub(crate) fn new(foundation: &Foundation, cold_storage: Arc<ColdStorage>) -> BackupService {
+    pub(crate) fn new(
+        foundation: &Foundation,
+        cold_storage: Arc<ColdStorage>,
+        reader: Arc<dyn SignedBodies>,
+    ) -> BackupService {
         BackupService {
+            reader,
             identity: foundation.identity.clone(),
             store: foundation.store.clone(),
             shared: foundation.shared.clone(),
@@ -141,7 +148,7 @@ impl BackupBackend for BackupService {
             let cluster = service.identity.home.cluster;
             let node = service.identity.log.node;
             let chosen = blocking(move || Selection::choose(store, cluster, node, &choice, &nodes)).await;
-            Ok(flat(chosen)?.stream())
+            Ok(flat(chosen)?.stream(service.reader.clone()))
         })
     }
 

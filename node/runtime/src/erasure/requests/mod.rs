@@ -24,7 +24,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use vigil_backend::{ClusterFailure, ErasureOrder, ErasureStarted, ErasureStatus, FailureKind, QueryFailure, fail};
+use vigil_backend::{
+    Absence, ClusterFailure, ErasureOrder, ErasureStarted, ErasureStatus, FailureKind, Obstacle, QueryFailure, fail,
+};
 use vigil_crdt::control::{Control, Op, RemainsReport};
 use vigil_model::cipher::Cipher;
 use vigil_model::limits::BLOCK_RECORDS_MAX;
@@ -44,9 +46,9 @@ use crate::crdt::erased::late_filters;
 use crate::crdt::erased::mask::ErasureMask;
 use crate::crdt::erased::search_filter::{self, SearchFilter};
 use crate::crdt::retention::legal_holds::LegalHolds;
+use crate::crdt::signed_bodies::ColdReads;
 use crate::export::lake::Lake;
 use crate::index::search::queries::Queries;
-use crate::index::search::source::{FoundEvent, Source};
 use crate::node::briefing::Briefing;
 
 pub(crate) use adopted::repeat_adopted_erasures;
@@ -103,26 +105,24 @@ impl Privacy {
 
     /// Returns how many of these events are under a legal hold. Events that are neither here, nor on a member that can
     /// be reached, nor in readable cold storage do not count.
-    pub(crate) fn held(&self, source: &Source, ids: &[EventId]) -> Result<u64, QueryFailure> {
+    pub(crate) fn held(&self, ids: &[EventId]) -> Result<u64, QueryFailure> {
         let legal_holds = LegalHolds::read(self.members.snapshot().holds(), &*self.queries.store);
         if legal_holds.is_empty() {
             return Ok(0);
         }
-        let is_held =
-            |id: &EventId, event: &FoundEvent| event.record().is_some_and(|it| legal_holds.keep(id.class, &it));
         let supervisor = self.queries.supervise();
         let mut held = 0;
         let mut archived = BTreeMap::<_, Vec<u32>>::new();
         let mut sorted = ids.to_vec();
         sorted.sort_unstable();
         for ids in sorted.chunks(BLOCK_RECORDS_MAX) {
-            let local = source.find_all(ids).map_err(|error| QueryFailure::Failed(error.to_string()))?;
-            let absent = ids.iter().zip(&local).filter(|(_, found)| found.is_none()).map(|(id, _)| *id);
-            let fetched = self.queries.fetch_events(absent, &supervisor)?;
-            for (id, local) in ids.iter().zip(&local) {
-                match local.as_ref().or_else(|| fetched.get(id)) {
-                    Some(event) => held += u64::from(is_held(id, event)),
-                    None => archived.entry((&id.log, id.seq, id.class)).or_default().push(id.offset),
+            // Cold storage counts by itself below, without a budget.
+            for (id, lookup) in ids.iter().zip(self.queries.reader.events(ids, ColdReads::Never, &supervisor)?) {
+                match lookup {
+                    Ok(event) => held += u64::from(event.record().is_some_and(|it| legal_holds.keep(id.class, &it))),
+                    Err(Absence::Unreachable(Obstacle::Failed(why))) => return Err(QueryFailure::Failed(why)),
+                    Err(Absence::Erased) => {}
+                    Err(_) => archived.entry((&id.log, id.seq, id.class)).or_default().push(id.offset),
                 }
             }
         }

@@ -41,7 +41,7 @@ impl Batch {
         }
         let fate = match reason {
             GapReason::Deleted => "were deleted by retention or a size limit before they were read",
-            GapReason::Archived => "moved to cold storage before they were read; `vigil query --archive` finds them",
+            GapReason::Archived => "are in cold storage, which this node cannot read (archive.to)",
             GapReason::Elsewhere => "are only on other members, which this node does not ask (query.remote)",
             GapReason::Malformed | GapReason::Other(_) => "cannot be decoded",
         };

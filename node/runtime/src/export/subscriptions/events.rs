@@ -1,21 +1,25 @@
 //! Reads the events of one class that a position lacks, log by log, starting with the log that has waited longest.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use vigil_backend::Absence;
 use vigil_backend::subscriptions::GapReason;
 use vigil_crdt::LogExtent;
 use vigil_model::ranges::{self, Ranges};
-use vigil_model::{BlockRef, Class, EventId, NodeId, Record, Records};
+use vigil_model::{BlockRef, Class, EventId, NodeId, Record, Records, Timestamp};
 use vigil_query::TimeRange;
 use vigil_subscriptions::Position;
 
-use super::bodies::{self, Absent, Bodies, Body};
+use super::bodies::{Bodies, Body};
 use super::samples::Definitions;
 use super::selection::Selection;
 use super::source::{Authors, Lag};
 use super::{Batch, FeedError};
 use crate::base::class_reader::sealed;
+use crate::base::headers::sealed_before;
+use crate::crdt::signed_bodies::ColdReads;
+use crate::index::reader::{Reading, Want};
 use crate::index::remote::{Inventory, Share};
 use crate::index::search::queries::Queries;
 
@@ -54,15 +58,22 @@ impl Backlog {
         self.logs.is_empty()
     }
 
-    /// Returns the position of a new consumer. What was deleted before it existed is no gap.
-    pub(super) fn start(&self, queries: &Queries, from_start: bool) -> Position {
-        let lacking = bodies::lacking(queries, &self.inventory);
+    /// Returns the position before the first block that was sealed at `time` or later. What has been deleted since is no
+    /// gap for a consumer that starts there.
+    pub(super) fn position_at(&self, queries: &Queries, time: Timestamp) -> Result<Position, FeedError> {
+        let whereabouts = queries.reader.whereabouts(self.inventory.class)?;
         let mut position = Position::default();
-        for (LogExtent { log, .. }, all) in &self.logs {
-            let passed = if from_start { &Absent::of(queries, &self.inventory, &lacking, log).deleted } else { all };
-            passed.iter().for_each(|seqs| position.add_blocks(*log, seqs.clone()));
+        for (LogExtent { log, number, .. }, _) in &self.logs {
+            let blocks = self.inventory.counted(log).end;
+            let earlier = match time {
+                Timestamp::MIN => 0,
+                Timestamp::MAX => blocks,
+                time => sealed_before(&*queries.store, *number, blocks, time)?,
+            };
+            position.add_blocks(*log, 0..earlier);
+            whereabouts.deleted(log).into_iter().for_each(|seqs| position.add_blocks(*log, seqs));
         }
-        position
+        Ok(position)
     }
 
     /// Counts from the first block of each range that may have a body of the class.
@@ -91,6 +102,8 @@ pub(super) struct EventReader {
     /// The blocks that reads pass over for now, and since when.
     delayed: Share,
     delayed_at: Option<Instant>,
+    /// Why the last of them could not be read.
+    delay_cause: Option<Absence>,
 }
 
 /// One read.
@@ -106,7 +119,7 @@ enum Examined {
     Whole,
     /// The batch had no room for this event.
     Before(EventId),
-    Delayed,
+    Delayed(Option<Absence>),
 }
 
 impl EventReader {
@@ -122,9 +135,10 @@ impl EventReader {
         });
     }
 
-    /// Returns the authors of the delayed blocks.
-    pub(super) fn delayed_authors(&self) -> BTreeSet<NodeId> {
-        self.delayed.iter().map(|(log, _)| log.node).collect()
+    /// Returns the authors of the delayed blocks, and the last cause; `None` if there are none.
+    pub(super) fn delay(&self) -> Option<(BTreeSet<NodeId>, &Absence)> {
+        let cause = self.delay_cause.as_ref().filter(|_| !self.delayed.is_empty())?;
+        Some((self.delayed.iter().map(|(log, _)| log.node).collect(), cause))
     }
 
     pub(super) fn read(
@@ -135,16 +149,17 @@ impl EventReader {
         selection: &Selection,
         batch: &mut Batch,
     ) -> Result<(), FeedError> {
-        let local = queries.source();
-        self.definitions.revalidate(queries, &local.hidden);
-        let lacking = bodies::lacking(queries, &inventory);
+        let permitted = &selection.permitted;
+        // A body of samples names its series by number, so a holder cannot filter it.
+        let want = if inventory.class == Class::Metrics { Want::All } else { Want::Matching(permitted) };
+        let supervisor = queries.supervise();
+        let mut reading = Reading::new(&queries.reader, inventory.class, want, ColdReads::Always, &supervisor);
+        self.definitions.revalidate(queries, reading.hidden());
         logs.sort_by_cached_key(|(it, seqs)| sealed(&*queries.store, BlockRef { log: it.number, seq: seqs[0].start }));
         let mut read = Read { taken, selection, batch, deadline: Instant::now() + READ_TIME };
         for (extent, seqs) in &logs {
-            let absent = Absent::of(queries, &inventory, &lacking, &extent.log);
-            let permitted = &selection.permitted;
-            let mut bodies = Bodies { queries, local: &local, permitted, extent, absent, fetched: BTreeMap::new() };
-            self.read_log(&mut read, &mut bodies, seqs)?;
+            let mut bodies = Bodies { reading: &mut reading, permitted, log: extent.log };
+            self.read_log(&mut read, &mut bodies, seqs, &queries.members.name(&extent.log.node))?;
             if read.batch.is_full() || Instant::now() >= read.deadline {
                 break;
             }
@@ -153,35 +168,41 @@ impl EventReader {
         Ok(())
     }
 
-    fn read_log(&mut self, read: &mut Read<'_>, bodies: &mut Bodies<'_>, remaining: &Ranges) -> Result<(), FeedError> {
-        let log = bodies.extent.log;
-        let author = bodies.queries.members.name(&log.node);
+    fn read_log(
+        &mut self,
+        read: &mut Read<'_>,
+        bodies: &mut Bodies<'_, '_>,
+        remaining: &Ranges,
+        author: &str,
+    ) -> Result<(), FeedError> {
+        let log = bodies.log;
         let is_samples = bodies.permitted.class() == Class::Metrics;
         let mut follows_delay = false;
         for (seq, until) in remaining.iter().flat_map(|seqs| seqs.clone().map(|seq| (seq, seqs.end))) {
             let examined = match bodies.get(seq, until)? {
                 // It waits with its neighbours, or the position would get a hole for each of them.
-                Body::None if follows_delay => Examined::Delayed,
+                Body::None if follows_delay => Examined::Delayed(None),
                 Body::None => Examined::Whole,
-                Body::Delayed => Examined::Delayed,
-                Body::Records(records) => self.read_body(read, bodies, seq, &records, &author)?,
+                Body::Delayed(cause) => Examined::Delayed(Some(cause)),
+                Body::Records(records) => self.read_body(read, bodies, seq, &records, author)?,
                 Body::Gone(reason, records) => {
-                    read.batch.add_gap(reason, &author, records.filter(|_| read.selection.sees_all() && !is_samples));
+                    read.batch.add_gap(reason, author, records.filter(|_| read.selection.sees_all() && !is_samples));
                     Examined::Whole
                 }
             };
-            follows_delay = matches!(examined, Examined::Delayed);
+            follows_delay = matches!(examined, Examined::Delayed(_));
             match examined {
                 Examined::Whole => read.batch.claim.examine_block(log, seq),
                 Examined::Before(id) => read.batch.claim.examine_before(&id),
-                Examined::Delayed => {
+                Examined::Delayed(cause) => {
+                    self.delay_cause = cause.or(self.delay_cause.take());
                     let block = seq..seq + 1;
                     self.delayed.add(log, &[block]);
                     self.delayed_at.get_or_insert_with(Instant::now);
                 }
             }
             // What a slow holder has sent is used up first.
-            let is_time_up = Instant::now() >= read.deadline && !bodies.fetched.contains_key(&(seq + 1));
+            let is_time_up = Instant::now() >= read.deadline && !bodies.reading.has_fetched((log, seq + 1));
             if read.batch.is_full() || is_time_up {
                 break;
             }
@@ -192,12 +213,12 @@ impl EventReader {
     fn read_body(
         &mut self,
         read: &mut Read<'_>,
-        bodies: &mut Bodies<'_>,
+        bodies: &mut Bodies<'_, '_>,
         seq: u64,
         records: &Records,
         author: &str,
     ) -> Result<Examined, FeedError> {
-        let (log, class) = (bodies.extent.log, bodies.permitted.class());
+        let (log, class) = (bodies.log, bodies.permitted.class());
         let mut left_over = None;
         let mut offer = |offset: u32, record: &Record<'_>| {
             let id = EventId { log, seq, class, offset };
@@ -206,7 +227,10 @@ impl EventReader {
             }
         };
         if class == Class::Metrics {
-            let Some(numbering) = self.definitions.of_body(bodies, seq, records)? else { return Ok(Examined::Delayed) };
+            let numbering = match self.definitions.of_body(bodies, seq, records)? {
+                Ok(numbering) => numbering,
+                Err(cause) => return Ok(Examined::Delayed(Some(cause))),
+            };
             let malformed = numbering.series.each_row(records, &TimeRange::ALL, &mut offer);
             if let Some(reason) = numbering.gap.clone().or((malformed > 0).then_some(GapReason::Malformed)) {
                 read.batch.add_gap(reason, author, None);

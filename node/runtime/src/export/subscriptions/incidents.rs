@@ -11,7 +11,7 @@ use vigil_index::{OwnedValue, Row};
 use vigil_model::limits::{FIELD_NAME_BYTES_MAX, RECORD_BYTES_MAX, RECORD_FIELDS_MAX};
 use vigil_model::{Class, EventId, IncidentId, LogId, RecordBuilder, Records, Timestamp, Value};
 use vigil_respond::limits::INCIDENT_DAYS_MAX;
-use vigil_respond::{ActionKind, Decision, Incident, Notifier, Recorded, State, TimelineEntry};
+use vigil_respond::{ActionKind, Decision, Incident, Labelling, Notifier, Recorded, State, TimelineEntry};
 use vigil_subscriptions::incidents::{Change, ChangeKind, Course};
 use vigil_subscriptions::{Claim, Position};
 
@@ -94,11 +94,11 @@ impl Remembered {
         }
     }
 
-    /// Returns the position of a new consumer.
-    pub(super) fn start(&self, from_start: bool) -> Position {
+    /// Returns the position of a consumer that has had the changes before `time`.
+    pub(super) fn position_at(&self, time: Timestamp) -> Position {
         let mut claim = Claim::default();
-        if !from_start {
-            for (change, of) in self.changes_beyond(&Position::default()) {
+        for (change, of) in self.changes_beyond(&Position::default()) {
+            if change.at < time {
                 claim.examine_change(of.incident.id, change);
             }
         }
@@ -130,6 +130,10 @@ impl Remembered {
         for (change, of) in self.changes_beyond(taken) {
             if batch.is_full() {
                 return Ok(());
+            }
+            // Its labels are part of the event, and the filter may test them.
+            if of.incident.case.labelling == Labelling::Fetching {
+                continue;
             }
             batch.claim.examine_change(of.incident.id, change);
             if let Some(row) = of.row(change, selection)? {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use vigil_backend::Absence;
 use vigil_backend::subscriptions::GapReason;
 use vigil_metrics::rows::{self, LabelFilter, WantedSeries};
 use vigil_model::{LogId, Records};
@@ -47,15 +48,15 @@ impl Definitions {
         }
     }
 
-    /// Returns the series of the body at `seq`; `None` while a body that may define some is delayed.
+    /// Returns the series of the body at `seq`, or why a body that may define some is delayed.
     pub(super) fn of_body(
         &mut self,
-        bodies: &mut Bodies<'_>,
+        bodies: &mut Bodies<'_, '_>,
         seq: u64,
         records: &Records,
-    ) -> Result<Option<&Numbering>, FeedError> {
+    ) -> Result<Result<&Numbering, Absence>, FeedError> {
         let first = rows::numbering_of_body(records).unwrap_or(seq).min(seq);
-        let numbering = self.numberings.entry(bodies.extent.log).or_default();
+        let numbering = self.numberings.entry(bodies.log).or_default();
         if numbering.first != first {
             *numbering = Numbering { first, read_until: first, ..Numbering::default() };
         }
@@ -65,10 +66,10 @@ impl Definitions {
                 Body::None => {}
                 Body::Records(defining) => numbering.series.define(&defining, &labels),
                 Body::Gone(reason, _) => numbering.gap = Some(reason),
-                Body::Delayed => return Ok(None),
+                Body::Delayed(cause) => return Ok(Err(cause)),
             }
             numbering.read_until += 1;
         }
-        Ok(Some(numbering))
+        Ok(Ok(numbering))
     }
 }

@@ -86,22 +86,26 @@ impl Source {
         if self.may_miss_erasures() {
             return Some("all events are delayed until this node has learned of the cluster's erasures".to_owned());
         }
-        let members = &self.feeds.queries.members;
-        let names: Vec<String> = self.reader.delayed_authors().iter().map(|author| members.name(author)).collect();
-        let why = "this node has no intact copy, and no member has sent one";
-        (!names.is_empty()).then(|| format!("some events of {} are delayed: {why}", names.join(", ")))
+        let (authors, cause) = self.reader.delay()?;
+        let names: Vec<String> = authors.iter().map(|author| self.feeds.queries.members.name(author)).collect();
+        Some(format!("some events of {} are delayed: a block cannot be read, because {cause}", names.join(", ")))
     }
 }
 
 impl Feeds {
     /// Returns the position of a new consumer.
     pub(super) fn start(&self, topic: Topic, from_start: bool) -> Result<Position, FeedError> {
-        Ok(match topic {
+        self.position_at(topic, if from_start { Timestamp::MIN } else { Timestamp::MAX })
+    }
+
+    /// Returns the position of a consumer that starts at a time. [`Timestamp::MAX`] is the present.
+    pub(super) fn position_at(&self, topic: Topic, time: Timestamp) -> Result<Position, FeedError> {
+        match topic {
             Topic::Class(class) => {
-                Backlog::of(&self.queries, class, &Position::default(), &|_| true)?.start(&self.queries, from_start)
+                Backlog::of(&self.queries, class, &Position::default(), &|_| true)?.position_at(&self.queries, time)
             }
-            Topic::Incidents => self.incidents.fresh()?.start(from_start),
-        })
+            Topic::Incidents => Ok(self.incidents.fresh()?.position_at(time)),
+        }
     }
 
     pub(super) fn lag(&self, topic: Topic, position: &Position, authors: Authors<'_>) -> Result<Lag, FeedError> {

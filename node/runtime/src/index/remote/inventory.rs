@@ -134,11 +134,6 @@ impl Remote {
         asked.clipped(|log| inventory.counted(log)).without(&inventory.absent.without(&irrelevant))
     }
 
-    /// Whether this node asks, and has deleted bodies of a class that other members may hold.
-    pub(crate) fn has_left_bodies_to_others(&self, class: Class) -> bool {
-        self.is_on() && !self.deleted(class, &TimeRange::ALL, |fate| fate == Fate::Elsewhere).is_empty()
-    }
-
     fn deleted(&self, class: Class, time: &TimeRange, is_wanted: impl Fn(Fate) -> bool) -> Share {
         let fates = self.retention.gaps.fates(&*self.store, &self.members, class, time);
         fates.into_iter().filter(|(_, _, fate)| is_wanted(*fate)).map(|(log, seqs, _)| (log, seqs)).collect()

@@ -1,26 +1,20 @@
 //! Looks up events by their ids, and their neighbours, here or on the members that hold them.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use vigil_backend::{Neighbours, QueryFailure};
+use vigil_backend::{Absence, Neighbours, Obstacle, QueryFailure};
 use vigil_index::{OwnedValue, Row, Supervisor};
 use vigil_metrics::rows::is_sample_offset;
 use vigil_model::{Class, EventId};
-use vigil_query::{Permission, TimeRange};
+use vigil_query::Permission;
 
 use super::fetched_bodies::FetchedBodies;
 use super::queries::Queries;
-use super::records_call::{self, Wanted};
 use super::samples;
-use super::source::{FoundEvent, Source};
+use super::source::Source;
 use super::spread::Report;
-use crate::index::remote::Share;
-
-/// Bodies of which events are fetched in one request. However large they are, they fit into a reply.
-const BODIES_AT_ONCE: usize = crate::base::limits::FETCHED_BYTES_MAX / vigil_model::limits::BODY_BYTES_MAX;
-
-const _: () = assert!(BODIES_AT_ONCE > 0 && BODIES_AT_ONCE <= crate::base::limits::FETCHED_BLOCKS_MAX);
+use crate::crdt::signed_bodies::ColdReads;
+use crate::index::reader::Lookup;
 
 fn failed(error: impl ToString) -> QueryFailure {
     QueryFailure::Failed(error.to_string())
@@ -30,36 +24,43 @@ fn is_sample(id: &EventId) -> bool {
     id.class == Class::Metrics && is_sample_offset(id.offset)
 }
 
+/// Returns the row of an event, or why there is none. Callers who may not see its whole class learn no reason, since it
+/// is not known whether they could see the event.
+fn row_of(id: EventId, lookup: Lookup, permission: &Permission) -> Result<Option<Row>, QueryFailure> {
+    let sees_all = permission.admits_all(id.class);
+    match lookup {
+        // A record of metrics has samples of many series, so a filter cannot decide who may see it.
+        _ if id.class == Class::Metrics && !sees_all => Ok(None),
+        Ok(event) => Ok(event.record().and_then(|record| Row::event(id, &record, permission))),
+        // An event must not look deleted because its holder is busy.
+        Err(Absence::Unreachable(Obstacle::Failed(why))) => Err(QueryFailure::Failed(why)),
+        Err(Absence::Unknown) => Ok(None),
+        Err(_) if !sees_all => Ok(None),
+        Err(Absence::Erased) => Err(QueryFailure::Erased),
+        Err(absence) => Err(QueryFailure::Absent(absence)),
+    }
+}
+
 impl Queries {
-    /// See [`vigil_backend::SearchBackend::events`].
+    /// Returns for each id what [`vigil_backend::SearchBackend::event`] does.
     pub(super) fn events(
         &self,
         ids: &[EventId],
         permission: &Permission,
         supervisor: &Supervisor,
-    ) -> Result<Vec<Option<Row>>, QueryFailure> {
-        let mut found = self.source().find_all(ids).map_err(failed)?;
-        let elsewhere = ids.iter().zip(&found).filter(|(_, found)| found.is_none()).map(|(id, _)| *id);
-        let fetched =
-            self.fetch_events(elsewhere.filter(|id| permission.classes().has(id.class) && !is_sample(id)), supervisor)?;
-        // Cold storage comes last, because it is the slowest and may be frozen.
+    ) -> Result<Vec<Result<Option<Row>, QueryFailure>>, QueryFailure> {
+        let is_record = |id: &EventId| permission.classes().has(id.class) && !is_sample(id);
+        let records: Vec<EventId> = ids.iter().copied().filter(is_record).collect();
+        let mut lookups = self.reader.events(&records, ColdReads::Always, supervisor)?.into_iter();
         let source = self.source_for_lookup();
-        let is_wanted =
-            |id: &EventId| !fetched.contains_key(id) && !is_sample(id) && permission.classes().has(id.class);
-        let absent = ids.iter().zip(&found).filter(|(_, found)| found.is_none()).map(|(id, _)| *id);
-        let absent: Vec<EventId> = absent.filter(is_wanted).collect();
-        let archived: BTreeMap<_, _> = absent.iter().zip(source.find_all(&absent).map_err(failed)?).collect();
-        for (id, found) in ids.iter().zip(&mut found).filter(|(_, found)| found.is_none()) {
-            *found = fetched.get(id).or_else(|| archived.get(id)?.as_ref()).cloned();
-        }
-        let row = |(&id, found): (&EventId, Option<FoundEvent>)| match found.as_ref().map(FoundEvent::record) {
-            _ if is_sample(&id) => self.sample(&source, id, permission, supervisor),
-            // A record of metrics has samples of many series, so a filter cannot decide who may see it.
-            _ if id.class == Class::Metrics && !permission.admits_all(id.class) => Ok(None),
-            Some(None) if permission.admits_all(id.class) => Err(QueryFailure::Erased),
-            record => Ok(record.flatten().and_then(|record| Row::event(id, &record, permission))),
+        let row = |id: &EventId| {
+            if is_sample(id) {
+                return self.sample(&source, *id, permission, supervisor);
+            }
+            let lookup = if is_record(id) { lookups.next() } else { None };
+            lookup.map_or(Ok(None), |lookup| row_of(*id, lookup, permission))
         };
-        ids.iter().zip(found).map(row).collect()
+        Ok(ids.iter().map(row).collect())
     }
 
     fn source_for_lookup(&self) -> Source {
@@ -84,39 +85,6 @@ impl Queries {
             bodies.into_report().check_holders()?;
         }
         Ok(sample)
-    }
-
-    /// Returns those of the events that other members hold.
-    pub(crate) fn fetch_events(
-        &self,
-        ids: impl Iterator<Item = EventId>,
-        supervisor: &Supervisor,
-    ) -> Result<BTreeMap<EventId, FoundEvent>, QueryFailure> {
-        let mut by_class: BTreeMap<Class, Vec<EventId>> = BTreeMap::new();
-        ids.for_each(|id| by_class.entry(id.class).or_default().push(id));
-        let mut found = BTreeMap::new();
-        for (class, ids) in by_class.into_iter().filter(|_| self.remote.is_on()) {
-            let inventory = self.remote.inventory(class, None).map_err(failed)?;
-            let lacking = self.remote.lacking(&inventory, &TimeRange::ALL);
-            let by_body: Vec<&[EventId]> = ids.chunk_by(|a, b| (a.log, a.seq) == (b.log, b.seq)).collect();
-            for ids in by_body.chunks(BODIES_AT_ONCE).map(<[_]>::concat) {
-                let blocks: Share = ids.iter().map(|id| (id.log, id.seq)).collect();
-                let wanted = Wanted::Events(ids.iter().copied().collect::<BTreeSet<_>>());
-                let asked = lacking.within(&blocks);
-                let gathered =
-                    self.remote.start(records_call::request(class, asked.clone(), &wanted, supervisor)).wait()?;
-                let mut report = Report::default();
-                let parts = report.add(self, class, &TimeRange::ALL, &asked, gathered);
-                report.check_holders()?;
-                for body in parts.into_iter().flatten() {
-                    let of_body = ids.iter().filter(|id| (id.log, id.seq) == (body.log, body.seq));
-                    found.extend(
-                        of_body.filter_map(|id| Some((*id, FoundEvent::in_records(&body.records, id.offset)?))),
-                    );
-                }
-            }
-        }
-        Ok(found)
     }
 
     /// See [`vigil_backend::SearchBackend::context`].

@@ -28,6 +28,7 @@ use crate::crdt::cold_storage::{ColdStorage, FetchedData};
 use crate::crdt::erased::mask::{ErasureMask, read_whole};
 use crate::crdt::retention::RetentionTracker;
 use crate::index::indexing::follower::Published;
+use crate::index::reader::LogReader;
 use crate::index::remote::{Elsewhere, Remote};
 use crate::index::traces::{Copies, SpanCache, Spans};
 
@@ -58,6 +59,7 @@ pub(crate) struct Queries {
     /// Knows what was deleted here, which results report.
     pub(crate) retention: Arc<RetentionTracker>,
     pub(crate) remote: Arc<Remote>,
+    pub(crate) reader: Arc<LogReader>,
     /// This node.
     pub(crate) node: NodeId,
     pub(crate) limits: QuerySettings,
@@ -162,8 +164,7 @@ impl Queries {
 
     /// Returns a view of the current data with erased events hidden.
     pub(crate) fn source(&self) -> Source {
-        let hidden = self.erasure_mask.events();
-        Source { hidden, buffer: self.buffer.view(), store: self.store.clone(), cold: None }
+        self.reader.source()
     }
 
     /// Returns the members whose latest events of a class a read of series or of span statistics may lack.

@@ -55,14 +55,21 @@ impl SearchBackend for SearchService {
         self.queries.supervise()
     }
 
+    fn event(&self, id: EventId, permission: Permission) -> Boxed<'static, Result<Option<Row>, QueryFailure>> {
+        Box::pin(self.queries.clone().supervised(move |queries, supervisor| {
+            queries.events(&[id], &permission, supervisor)?.pop().unwrap_or(Ok(None))
+        }))
+    }
+
     fn events(
         &self,
         ids: Vec<EventId>,
         permission: Permission,
     ) -> Boxed<'static, Result<Vec<Option<Row>>, QueryFailure>> {
-        Box::pin(
-            self.queries.clone().supervised(move |queries, supervisor| queries.events(&ids, &permission, supervisor)),
-        )
+        let without_reason = |row| if matches!(row, Err(QueryFailure::Absent(_))) { Ok(None) } else { row };
+        Box::pin(self.queries.clone().supervised(move |queries, supervisor| {
+            queries.events(&ids, &permission, supervisor)?.into_iter().map(without_reason).collect()
+        }))
     }
 
     fn context(
@@ -98,7 +105,7 @@ impl SearchBackend for SearchService {
     }
 
     fn lacks_past_events(&self, class: Class) -> bool {
-        self.queries.remote.has_left_bodies_to_others(class)
+        self.queries.store.dropped().iter().any(|(_, of, _)| *of == class)
     }
 
     fn tail_step(

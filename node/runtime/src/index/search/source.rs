@@ -71,7 +71,7 @@ impl FoundEvent {
         self.0.get(0)
     }
 
-    pub(super) fn in_records(records: &Records, offset: u32) -> Option<FoundEvent> {
+    pub(crate) fn in_records(records: &Records, offset: u32) -> Option<FoundEvent> {
         let offset = offset as usize;
         (offset < records.len()).then(|| FoundEvent(records.slice(offset..offset + 1)))
     }

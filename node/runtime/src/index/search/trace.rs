@@ -46,6 +46,7 @@ pub(super) fn log_failure(failure: &QueryFailure) {
         QueryFailure::Query(QueryError::Cancelled) => "its client left or its time ran out",
         QueryFailure::Query(_) => "the query or its cursor is invalid",
         QueryFailure::Erased => "the event was erased",
+        QueryFailure::Absent(_) => "the event cannot be read",
         QueryFailure::Failed(_) => "an internal error",
     };
     tracing::debug!(why, "a query failed");

@@ -13,6 +13,7 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::{Mutex, RwLock};
 use vigil_backend::QueryRequest;
+use vigil_crdt::body::{self, Salts};
 use vigil_crdt::control::{ColdObject, Control};
 use vigil_index::{Footprint, Posting, Prune, ReadingOrder, SourceError};
 use vigil_model::ranges::{self, Ranges};
@@ -314,13 +315,18 @@ impl FetchedData {
 
     /// Returns a body without the erased events that are still in the object; `None` if it was not fetched.
     pub(crate) fn records(&self, at: BodyRef) -> Result<Option<Arc<Records>>, SourceError> {
-        let BodyRef { block, class } = at;
-        if let Some(position) = block.seq.checked_sub(FIRST_PLACEHOLDER) {
+        if let Some(position) = at.block.seq.checked_sub(FIRST_PLACEHOLDER) {
             let mut placeholders = self.placeholders.lock();
             let position = usize::try_from(position).ok().filter(|position| *position < placeholders.objects.len());
             placeholders.reached.extend(position);
             return Ok(position.map(|_| Arc::default()));
         }
+        Ok(self.body(at)?.map(|(_, records)| Arc::new(records)))
+    }
+
+    /// Like [`FetchedData::records`], with the salts.
+    pub(crate) fn body(&self, at: BodyRef) -> Result<Option<(Salts, Records)>, SourceError> {
+        let BodyRef { block, class } = at;
         let Some(log) = self.any_log_id(block.log) else { return Ok(None) };
         if !self.loaded.read().bodies.contains_key(&at) {
             self.fetch_on_demand(&log, at)?;
@@ -329,13 +335,14 @@ impl FetchedData {
         let failed = |error: std::io::Error| SourceError::Failed(format!("cannot read a fetched object: {error}"));
         let Some(packed) = fetched.read(block.seq).map_err(failed)? else { return Ok(None) };
         let store = &*self.cold_storage.store;
-        let (_, records) = store.decode(class, &packed).map_err(|error| SourceError::Corrupt(error.to_string()))?;
+        let (salts, records) = store.decode(class, &packed).map_err(|error| SourceError::Corrupt(error.to_string()))?;
         let erased = self.control.erasures().offsets(&log, block.seq, class);
         if erased.is_empty() {
-            return Ok(Some(Arc::new(records)));
+            return Ok(Some((salts, records)));
         }
         let legal_holds = self.legal_holds.get_or_init(|| LegalHolds::read(self.control.holds(), store));
-        Ok(Some(Arc::new(records.erase(&legal_holds.free(class, erased, &records)))))
+        let (records, salts) = body::erase(&records, &salts, &legal_holds.free(class, erased, &records));
+        Ok(Some((salts, records)))
     }
 
     /// Fetches the object that has a body, if there is one.

@@ -1,6 +1,7 @@
 //! The reasons why a proof or the root of a log cannot be computed.
 
-use vigil_crdt::StoreError;
+use vigil_backend::Absence;
+use vigil_crdt::{BlockError, StoreError};
 use vigil_model::LogId;
 use vigil_verify::Fault;
 
@@ -10,6 +11,10 @@ use crate::base::task::TaskError;
 pub(super) enum ProofError {
     #[error(transparent)]
     Store(#[from] StoreError),
+    #[error("the event cannot be read, because {0}")]
+    Absent(Absence),
+    #[error("the body of the event is malformed: {0}")]
+    Malformed(#[from] BlockError),
     #[error("log {0} is not here")]
     UnknownLog(LogId),
     #[error("the header of block {seq} of log {log} is not here")]

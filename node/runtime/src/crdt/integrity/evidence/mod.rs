@@ -27,11 +27,13 @@ use crate::base::cluster::members::Members;
 use crate::base::error::RunError;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::writing::admin::Admin;
+use crate::crdt::signed_bodies::SignedBodies;
 
 /// The subsystem for proofs and checkpoints.
 #[derive(Clone)]
 pub(crate) struct EvidenceService {
     store: Arc<dyn LogStore>,
+    reader: Arc<dyn SignedBodies>,
     members: Arc<Members>,
     admin: Admin,
     tracker: Arc<EvidenceTracker>,
@@ -40,8 +42,9 @@ pub(crate) struct EvidenceService {
 }
 
 impl EvidenceService {
-    pub(crate) fn new(foundation: &Foundation) -> EvidenceService {
+    pub(crate) fn new(foundation: &Foundation, reader: Arc<dyn SignedBodies>) -> EvidenceService {
         EvidenceService {
+            reader,
             store: foundation.store.clone(),
             members: foundation.members.clone(),
             admin: foundation.admin.clone(),

@@ -5,7 +5,7 @@ use ed25519_dalek::SIGNATURE_LENGTH;
 use tokio::sync::oneshot;
 use vigil_backend::{ClusterFailure, Provenance, ReplicaState, ReplicaStatus};
 use vigil_crdt::control::Profile;
-use vigil_model::{BlockRef, ClassSet, EventId, NodeId};
+use vigil_model::{BlockRef, ClassSet, EventId, NodeId, ranges};
 use vigil_node::Node;
 
 use super::EvidenceService;
@@ -14,7 +14,7 @@ use super::prover::Prover;
 use crate::base::task::{blocking, flat};
 use crate::base::writing::message::{CoreMessage, send_to_core};
 
-/// `None` when the event is not held here.
+/// `None` if this node lacks the header of the event, or the event no longer exists.
 pub(crate) async fn provenance(evidence: EvidenceService, id: EventId) -> Result<Option<Provenance>, ClusterFailure> {
     let (reply, answer) = oneshot::channel();
     send_to_core(
@@ -24,11 +24,16 @@ pub(crate) async fn provenance(evidence: EvidenceService, id: EventId) -> Result
     .await;
     // A node that is stopping reports no peers.
     let peers = answer.await.unwrap_or_default();
-    let own = (evidence.members.me(), ReplicaState::Held);
+    let own = (evidence.members.me(), own_state(&evidence, &id));
     let replica = |(node, state)| ReplicaStatus { name: evidence.members.name(&node), this_node: node == own.0, state };
     let mut replicas: Vec<ReplicaStatus> = std::iter::once(own).chain(peers).map(replica).collect();
     replicas[1..].sort_by(|a, b| a.name.cmp(&b.name));
     flat(blocking(move || Ok(checked(&evidence, &id).map(|checked| Provenance { replicas, ..checked }))).await)
+}
+
+fn own_state(evidence: &EvidenceService, id: &EventId) -> ReplicaState {
+    let absent = evidence.store.log_head(&id.log).map(|head| head.absent_seqs(id.class)).unwrap_or_default();
+    if ranges::containing(&absent, id.seq).is_some() { ReplicaState::NotKept } else { ReplicaState::Held }
 }
 
 fn peer_states(node: &Node, id: &EventId) -> Vec<(NodeId, ReplicaState)> {
@@ -69,7 +74,7 @@ fn checked(evidence: &EvidenceService, id: &EventId) -> Option<Provenance> {
         ..Provenance::default()
     };
     let control = evidence.members.snapshot();
-    let prover = Prover { store: &*evidence.store, control: &control, tracker: &evidence.tracker };
+    let prover = Prover { evidence, control: &control };
     let bundle = prover.bundle(id, None).transpose()?;
     match bundle.and_then(|bundle| bundle.check().map_err(ProofError::Unproved)) {
         Ok(outcome) => {

@@ -38,7 +38,7 @@ impl Evidence for EvidenceService {
 
 fn prove(evidence: &EvidenceService, id: &EventId, blocks: Option<u64>) -> Result<Option<String>, ProofError> {
     let control = evidence.members.snapshot();
-    let prover = Prover { store: &*evidence.store, control: &control, tracker: &evidence.tracker };
+    let prover = Prover { evidence, control: &control };
     let Some(bundle) = prover.bundle(id, blocks)? else { return Ok(None) };
     bundle.write().map(Some).map_err(ProofError::Unwritable)
 }
