@@ -11,7 +11,7 @@ mod selected;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use vigil_model::{Class, EventId, LogId, LogNumber, Record, Records, Timestamp, Value};
+use vigil_model::{Class, EventId, LogId, Record, Records, Timestamp, Value};
 use vigil_query::common::{Sited, Sites};
 use vigil_query::{Filter, Matcher, PermittedQuery};
 
@@ -156,7 +156,6 @@ impl Evaluator {
         read: Result<Option<Arc<Records>>, SourceError>,
         partial: &mut Partial,
     ) {
-        let number = posting.at.block.log;
         let seq = posting.at.block.seq;
         let records = match read {
             Ok(Some(records)) => records,
@@ -178,7 +177,7 @@ impl Evaluator {
             };
             let key = OrderKey { time: record.time(), log, seq, offset: n as u32 };
             if times.contains(key.time) {
-                self.eval_row(key, number, &record, partial);
+                self.eval_row(key, &record, partial);
             }
         }
     }
@@ -189,12 +188,7 @@ impl Evaluator {
         let times = self.plan.time.intersect(&posting.clip);
         let read = rows.each_row(posting.at, &times, &mut |offset, record| {
             if !self.supervisor.is_stopped() {
-                self.eval_row(
-                    OrderKey { time: record.time(), log, seq: block.seq, offset },
-                    block.log,
-                    record,
-                    partial,
-                );
+                self.eval_row(OrderKey { time: record.time(), log, seq: block.seq, offset }, record, partial);
             }
         });
         match read {
@@ -204,11 +198,11 @@ impl Evaluator {
     }
 
     #[inline]
-    fn eval_row(&self, key: OrderKey, number: LogNumber, record: &Record<'_>, partial: &mut Partial) {
+    fn eval_row(&self, key: OrderKey, record: &Record<'_>, partial: &mut Partial) {
         partial.stats.rows_read += 1;
         if self.may_count(&key, partial) && self.matcher.matches(&Sited { event: *record, site: self.site(key.log) }) {
             partial.stats.rows_matched += 1;
-            self.add_record(key, number, record, partial);
+            self.add_record(key, record, partial);
         }
     }
 
@@ -231,7 +225,7 @@ impl Evaluator {
     }
 
     /// Passes a matching record through the steps to the head.
-    fn add_record(&self, key: OrderKey, number: LogNumber, record: &Record<'_>, partial: &mut Partial) {
+    fn add_record(&self, key: OrderKey, record: &Record<'_>, partial: &mut Partial) {
         let Partial { gathered, scratch, names, memory, .. } = partial;
         let view = View::event(scratch, key.id(self.class), *record);
         match (gathered, &self.plan.head) {
@@ -249,7 +243,7 @@ impl Evaluator {
                     };
                     part += 1;
                     if kept.last().is_none_or(|last| place < last.place) {
-                        kept.offer(Candidate { place, number, content: self.content(&view, record, names) });
+                        kept.offer(Candidate { place, content: self.content(&view, record, names) });
                         memory.set(kept.held());
                     }
                 });

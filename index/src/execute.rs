@@ -8,7 +8,7 @@ use vigil_query::common::{Sited, Sites};
 use vigil_query::{Filter, Matcher, NoFields, PermittedQuery, TimeRange};
 
 use crate::claims::Claims;
-use crate::cursor::Position;
+use crate::cursor::{LogName, Position};
 use crate::evaluate::{Evaluator, Start};
 use crate::finish::wanted;
 use crate::limits::PAGE_ROWS_MAX;
@@ -40,7 +40,7 @@ impl Options {
         let first = |cursor: &Cursor| Cursor {
             plan: plan_hash(permitted),
             passed: 0,
-            position: Position::Counted,
+            position: Position::Counted { digest: Some(0) },
             ..cursor.clone()
         };
         Options { limit, cursor: self.cursor.as_ref().map(first), ..self.clone() }
@@ -49,6 +49,15 @@ impl Options {
     /// Returns the number of rows on the previous pages.
     fn passed(&self) -> u64 {
         self.cursor.as_ref().map_or(0, |cursor| cursor.passed)
+    }
+
+    /// Returns the digest of the rows on the previous pages of a recomputed result, if it is known.
+    fn passed_digest(&self) -> Option<u64> {
+        match self.cursor.as_ref().map(|cursor| cursor.position) {
+            None => Some(0),
+            Some(Position::Counted { digest }) => digest,
+            Some(Position::Upto(_) | Position::After { .. }) => None,
+        }
     }
 
     fn page_rows(&self) -> u64 {
@@ -136,6 +145,9 @@ pub struct Execution {
     pub(crate) local_seq: u64,
     /// Number of rows on the previous pages.
     pub(crate) passed: u64,
+    pub(crate) passed_digest: Option<u64>,
+    /// Whether another node has made the previous page.
+    pub(crate) is_moved: bool,
     pub(crate) limit: u64,
     pub(crate) bytes_max: u64,
 }
@@ -212,6 +224,8 @@ impl Execution {
             plan: plan_hash(resolved.permitted()),
             local_seq,
             passed: options.passed(),
+            passed_digest: options.passed_digest(),
+            is_moved: options.cursor.as_ref().is_some_and(|cursor| cursor.is_moved),
             limit: options.page_rows(),
             bytes_max: options.bytes_max.unwrap_or(u64::MAX),
         })
@@ -285,10 +299,14 @@ fn check(cursor: &Cursor, node: NodeId, plan: [u8; 8]) -> Result<(), QueryError>
 
 fn start_of(cursor: &Cursor, bodies: &dyn BodySource) -> Result<Start, QueryError> {
     Ok(match cursor.position {
-        Position::Counted => Start::First,
+        Position::Counted { .. } => Start::First,
         Position::Upto(time) => Start::Upto(time),
         Position::After { time, log, seq, offset } => {
-            Start::After(OrderKey { time, log: bodies.log_id(log).ok_or(QueryError::CursorGone)?, seq, offset })
+            let log = match log {
+                LogName::Id(log) => log,
+                LogName::Number(number) => bodies.log_id(number).ok_or(QueryError::CursorGone)?,
+            };
+            Start::After(OrderKey { time, log, seq, offset })
         }
     })
 }

@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 
 use vigil_model::Record;
 
-use crate::cursor::Position;
+use crate::cursor::{LogName, Position, digest_of};
 use crate::evaluate::{Gathered, Partial};
 use crate::gather::Gatherer;
 use crate::groups::Selection;
@@ -19,6 +19,10 @@ use crate::table::{self, PipeContext};
 use crate::top_rows::TopRows;
 use crate::view::View;
 use crate::{Answer, BodySource, Cursor, Cut, Execution, Row};
+
+/// Why a page is partial if its result was computed again by another node, from other events.
+const DIFFERENT_HERE: &str = "the result has changed since another member made the earlier pages, so rows may be \
+    skipped or repeated; repeat the query without the cursor";
 
 impl Execution {
     /// Builds the result from the merged partial. `bodies` is used only to read neighbours (`context`).
@@ -172,11 +176,16 @@ impl Execution {
         answer.hints.extend(has_estimates.get().then(estimates));
         answer.hints.extend(hints.into_inner());
         let end = self.passed.saturating_add(self.limit);
-        if (rows.len() as u64) > end {
-            answer.cursor = Some(self.cursor(end, Position::Counted));
+        let has_more = (rows.len() as u64) > end;
+        let skip = usize::try_from(self.passed).unwrap_or(usize::MAX).min(rows.len());
+        if self.is_moved && self.passed_digest != Some(digest_of(&rows[..skip])) {
+            mark_partial(Some(DIFFERENT_HERE.to_owned()), answer);
         }
-        let skip = usize::try_from(self.passed).unwrap_or(usize::MAX);
         answer.rows = rows.into_iter().skip(skip).take(self.limit as usize).collect();
+        if has_more {
+            let digest = self.passed_digest.map(|passed| passed.wrapping_add(digest_of(&answer.rows)));
+            answer.cursor = Some(self.cursor(end, Position::Counted { digest }));
+        }
     }
 
     fn cursor(&self, passed: u64, position: Position) -> Cursor {
@@ -186,6 +195,7 @@ impl Execution {
             local_seq: self.local_seq,
             complete_as_of: None,
             has_asked_members: false,
+            is_moved: false,
             plan: self.plan,
             passed,
             position,
@@ -259,7 +269,7 @@ fn window(mut rows: Vec<Candidate>, window: Window) -> Vec<Candidate> {
 
 fn after(row: &Candidate) -> Position {
     let key = row.key();
-    Position::After { time: key.time, log: row.number, seq: key.seq, offset: key.offset }
+    Position::After { time: key.time, log: LogName::Id(key.log), seq: key.seq, offset: key.offset }
 }
 
 fn estimates() -> String {

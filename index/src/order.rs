@@ -3,7 +3,7 @@
 use std::cmp::{Ordering, Reverse};
 
 use serde::{Deserialize, Serialize};
-use vigil_model::{Class, EventId, LogId, LogNumber, Timestamp};
+use vigil_model::{Class, EventId, LogId, Timestamp};
 use vigil_query::{SortKey, TIME_FIELD};
 
 use crate::Row;
@@ -104,7 +104,6 @@ pub(crate) enum Content {
 #[derive(Clone, Debug)]
 pub(crate) struct Candidate {
     pub(crate) place: Place,
-    pub(crate) number: LogNumber,
     pub(crate) content: Content,
 }
 

@@ -239,7 +239,7 @@ impl Evaluator {
                 Content::Row(Row::new(columns.into_iter().map(|(name, value)| (names.get(&name), value))))
             }
         };
-        Some(Candidate { place, number: bodies.log_number(key.log)?, content })
+        bodies.log_number(key.log).map(|_| Candidate { place, content })
     }
 }
 

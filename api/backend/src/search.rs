@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use vigil_model::{Class, EventId};
+use vigil_model::{Class, EventId, NodeId};
 use vigil_query::{Permission, PermittedQuery};
 
 use crate::{
-    Boxed, Missing, Neighbours, QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailOrder, TailReceiver, TailStep,
+    Boxed, Missing, Neighbours, PendingMark, QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailEntry, TailMark,
+    TailOrder, TailReceiver, TailStep,
 };
 
 /// Whether other members answer for the events that this node does not hold.
@@ -83,6 +84,16 @@ pub trait SearchBackend: Send + Sync {
     /// [`Self::tail_step`], which fetches them or reports them as deleted.
     fn lacks_past_events(&self, _class: Class) -> bool {
         false
+    }
+
+    /// Returns the mark of a tail that has passed everything that is here now; `None` without other members.
+    fn tail_mark(&self, _class: Class, _order: TailOrder) -> Boxed<'static, Result<Option<PendingMark>, QueryFailure>> {
+        Box::pin(std::future::ready(Ok(None)))
+    }
+
+    /// Returns where a tail goes on that has its mark from the member `issuer`.
+    fn tail_entry(&self, issuer: NodeId, _mark: TailMark) -> Boxed<'static, Result<TailEntry, QueryFailure>> {
+        Box::pin(std::future::ready(Err(vigil_index::QueryError::CursorOtherNode(issuer.to_string()).into())))
     }
 
     /// Returns the events of about `bytes` of the blocks that have arrived after this local sequence number,

@@ -1,7 +1,7 @@
 //! Evaluates bodies that are stored as columns.
 
 use vigil_columns::{ColumnError, Piece};
-use vigil_model::{LogId, LogNumber, Timestamp};
+use vigil_model::{LogId, Timestamp};
 use vigil_query::RowSet;
 
 use super::{Evaluator, Gathered, Partial};
@@ -14,7 +14,6 @@ impl Evaluator {
         &self,
         piece: &Piece<'_>,
         within: RowSet,
-        number: LogNumber,
         log: LogId,
         partial: &mut Partial,
     ) -> Result<usize, ColumnError> {
@@ -49,7 +48,7 @@ impl Evaluator {
                     let (seq, offset) = ids.of(row);
                     OrderKey { time: Timestamp(times[row]), log, seq, offset }
                 };
-                rebuilt_bytes = self.add_as_records(&batch, &selected, &key_of, number, partial)?;
+                rebuilt_bytes = self.add_as_records(&batch, &selected, &key_of, partial)?;
             }
             partial.stats.rows_read += within.len() as u64;
         }

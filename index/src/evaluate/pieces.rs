@@ -103,7 +103,9 @@ impl Evaluator {
         }
         let mut runs: Vec<&Run<'_>> = runs.iter().collect();
         runs.retain(|run| !run.rows(outline).is_empty() && !self.is_settled(partial, run.posting));
-        let Some(Run { posting, .. }) = runs.first() else { return Ok(0) };
+        if runs.is_empty() {
+            return Ok(0);
+        }
         let only_row = match self.only_event {
             Some(event) => match pack.locate(event.seq, event.offset)? {
                 Some(location) if location.piece == number => Some(location.row),
@@ -116,7 +118,7 @@ impl Evaluator {
         if let Some(only_row) = only_row {
             within = within.filtered(|row| row == only_row);
         }
-        self.eval_columns(&piece, within, posting.at.block.log, log, partial)
+        self.eval_columns(&piece, within, log, partial)
     }
 
     /// Returns the rows that the postings and the query's time range admit.

@@ -2,7 +2,6 @@
 
 use bumpalo::Bump;
 use vigil_columns::ColumnError;
-use vigil_model::LogNumber;
 use vigil_query::RowSet;
 
 use super::{Evaluator, Gathered, Partial};
@@ -52,7 +51,6 @@ impl Evaluator {
         batch: &ColumnBatch<'_>,
         selected: &RowSet,
         key_of: KeyOf<'_>,
-        number: LogNumber,
         partial: &mut Partial,
     ) -> Result<usize, ColumnError> {
         let rows = self.contenders(batch, selected, key_of, partial)?;
@@ -64,7 +62,7 @@ impl Evaluator {
             // The rows before it may have filled the page, and steps are costly.
             if self.may_count(&key, partial) {
                 let record = records.get(n).expect("a rebuilt record has its prefix");
-                self.add_record(key, number, &record, partial);
+                self.add_record(key, &record, partial);
             }
         }
         Ok(records.bytes().len())

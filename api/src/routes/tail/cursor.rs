@@ -1,11 +1,14 @@
 //! The position of a tail, as text that a client sends back to resume: `node.local_seq`, or `node.local_seq.seen`
-//! within a block.
+//! within a block. In a cluster, `~` and a mark for the other members follow the node. Earlier releases then take the
+//! cursor for one of another node.
 
 use std::fmt;
 
-use vigil_backend::QueryFailure;
+use data_encoding::BASE64URL_NOPAD;
+use vigil_backend::{QueryFailure, TailMark};
 use vigil_index::QueryError;
 use vigil_index::limits::CURSOR_BYTES_MAX;
+use vigil_model::NodeId;
 
 use crate::http::failure::Failure;
 
@@ -42,22 +45,48 @@ impl TailCursor {
         }
     }
 
-    /// Parses a cursor. `node` is the id of this node.
-    pub(crate) fn parse(text: &str, node: &str) -> Result<TailCursor, Failure> {
-        let (of, cursor) = read(text).ok_or_else(|| failed(QueryError::CursorMalformed))?;
-        match of == node {
-            true => Ok(cursor),
-            false => Err(failed(QueryError::CursorOtherNode(of.to_owned()))),
-        }
-    }
-
-    /// Formats the cursor for the node with this id.
+    /// Formats the cursor. `node` comes from [`issuer_text`].
     pub(crate) fn to_text(self, node: &str) -> String {
         match self.seen {
             None => format!("{node}.{}", self.local_seq),
             Some(seen) => format!("{node}.{}.{seen}", self.local_seq),
         }
     }
+}
+
+/// What a cursor says to the node that gets it.
+#[derive(Debug, PartialEq)]
+pub(crate) enum Resumption {
+    /// It has issued the cursor itself.
+    Own(TailCursor, Option<TailMark>),
+    OfMember(NodeId, TailMark),
+}
+
+impl Resumption {
+    /// Parses a cursor. `node` is the id of this node.
+    pub(crate) fn parse(text: &str, node: &str) -> Result<Resumption, Failure> {
+        let malformed = || failed(QueryError::CursorMalformed);
+        let (issuer, cursor) = read(text).ok_or_else(malformed)?;
+        let (issuer, mark) = match issuer.split_once('~') {
+            Some((issuer, mark)) => (issuer, Some(read_mark(mark).ok_or_else(malformed)?)),
+            None => (issuer, None),
+        };
+        if issuer == node {
+            return Ok(Resumption::Own(cursor, mark));
+        }
+        let (member, mark) =
+            NodeId::parse(issuer).zip(mark).ok_or_else(|| failed(QueryError::CursorOtherNode(issuer.to_owned())))?;
+        Ok(Resumption::OfMember(member, mark))
+    }
+}
+
+/// Returns the start of the cursors that a node issues.
+pub(super) fn issuer_text(node: &str, mark: &TailMark) -> String {
+    format!("{node}~{}", BASE64URL_NOPAD.encode(&mark.to_bytes()))
+}
+
+fn read_mark(text: &str) -> Option<TailMark> {
+    TailMark::from_bytes(&BASE64URL_NOPAD.decode(text.as_bytes()).ok()?)
 }
 
 impl fmt::Display for TailCursor {
@@ -82,17 +111,31 @@ fn failed(error: QueryError) -> Failure {
 
 #[cfg(test)]
 mod tests {
+    use vigil_model::Hlc;
+
     use super::*;
 
     #[test]
     fn cursors_are_read_as_written() {
         for cursor in [TailCursor::behind(7), TailCursor { local_seq: 0, seen: Some(3) }] {
-            assert_eq!(TailCursor::parse(&cursor.to_text("n"), "n"), Ok(cursor));
+            assert_eq!(Resumption::parse(&cursor.to_text("n"), "n"), Ok(Resumption::Own(cursor, None)));
         }
         for wrong in ["", "n", "n.", "n.x", "n.1.", "n.1.2.3", "n.-1", &format!("n.{}", "1".repeat(600))] {
-            assert!(TailCursor::parse(wrong, "n").is_err_and(|failure| failure.code() == "query"), "{wrong}");
+            assert!(Resumption::parse(wrong, "n").is_err_and(|failure| failure.code() == "query"), "{wrong}");
         }
-        assert!(TailCursor::parse("m.1", "n").is_err_and(|failure| failure.code() == "cursor_gone"));
+        assert!(Resumption::parse("m.1", "n").is_err_and(|failure| failure.code() == "cursor_gone"));
+    }
+
+    #[test]
+    fn the_longest_mark_fits_into_a_cursor_and_reaches_another_member() {
+        let authors: Vec<_> = (0..).map(|n| (NodeId([n; 32]), Hlc(u64::from(n)))).take(TailMark::AUTHORS_MAX).collect();
+        let mark = TailMark::new(&authors, Hlc(99));
+        let (issuer, cursor) = (NodeId([1; 32]), TailCursor { local_seq: u64::MAX, seen: Some(u32::MAX) });
+        let text = cursor.to_text(&issuer_text(&issuer.to_string(), &mark));
+        assert_eq!(Resumption::parse(&text, "n"), Ok(Resumption::OfMember(issuer, mark.clone())));
+        assert_eq!(Resumption::parse(&text, &issuer.to_string()), Ok(Resumption::Own(cursor, Some(mark.clone()))));
+        assert_eq!([3, 77].map(|n| mark.passed_until(&NodeId([n; 32]))), [Hlc(3), Hlc(99)]);
+        assert!(Resumption::parse("n~AAA.1", "n").is_err_and(|failure| failure.code() == "query"));
     }
 
     #[test]

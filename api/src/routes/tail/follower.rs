@@ -5,6 +5,7 @@
 //!
 //! A node that does not get all new events has nothing to subscribe to. There a tail polls, and the node asks the holders.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -13,17 +14,18 @@ use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 use vigil_backend::{
-    Backend, Boxed, MissingKind, Portion, QueryAnswer, QueryRequest, TailBatch, TailOrder, TailReceiver, TailStep,
-    requester, run_blocking,
+    Backend, Boxed, MissingKind, Portion, QueryAnswer, QueryRequest, TailBatch, TailMark, TailOrder, TailReceiver,
+    TailStep, requester, run_blocking,
 };
 use vigil_index::Requester;
 use vigil_index::limits::{ANSWER_BYTES_MAX, ANSWER_ROWS_MAX};
-use vigil_model::Timestamp;
+use vigil_model::{LogId, Timestamp};
 use vigil_query::PermittedQuery;
 
 use super::batch_filter::{BatchFilter, Shown};
-use super::cursor::TailCursor;
+use super::cursor::{Resumption, TailCursor, issuer_text};
 use super::format::Writer;
+use super::marks::Marks;
 use super::{Start, Tail};
 use crate::Stop;
 use crate::app::App;
@@ -54,6 +56,11 @@ pub(super) struct Follower {
     receiver: TailReceiver,
     /// Everything up to this position was sent or can be skipped.
     passed: TailCursor,
+    /// The blocks of each log that another member has sent already.
+    passed_elsewhere: BTreeMap<LogId, u64>,
+    /// The id of this node.
+    node: String,
+    marks: Marks,
     /// Number of records published before the next batch, if none is missed.
     expected: Option<u64>,
     /// The log may contain events that have not been sent.
@@ -74,21 +81,34 @@ pub(super) struct Follower {
     _place: Portion,
 }
 
+/// Returns the order in which a tail gets its events.
+fn order_of(polls: bool) -> TailOrder {
+    if polls { TailOrder::Headers } else { TailOrder::Bodies }
+}
+
 impl Follower {
     /// Subscribes to new events and determines the start position.
     pub(super) async fn open(app: &App, tail: Tail, recheck: AccessRecheck) -> Result<Follower, Failure> {
         let place = app.tail_place()?;
+        let Tail { lens, class, reference_time, start, format } = tail;
+        let mut marks = Marks::default();
+        if format.has_cursors() {
+            let search = app.backend.search();
+            marks.take(search, class, order_of(search.lacks_new_events(class))).await;
+        }
         // Read the position before subscribing, so that events arriving in between are not mistaken for old ones.
         let status = app.backend.status();
         let receiver = app.backend.search().tail();
-        let Tail { lens, class, reference_time, start, format } = tail;
         let mut follower = Follower {
             backend: Arc::downgrade(&app.backend),
             filter: Arc::new(BatchFilter { rows: lens, class }),
             client: requester::current(),
             queue: app.fairness.tails.clone(),
             reference_time,
-            writer: Arc::new(Writer { format, node: status.node }),
+            writer: Arc::new(Writer { format, node: status.node.clone() }),
+            passed_elsewhere: BTreeMap::new(),
+            node: status.node,
+            marks,
             receiver,
             passed: TailCursor::behind(status.storage.local_seq),
             expected: None,
@@ -104,10 +124,13 @@ impl Follower {
             _place: place,
         };
         match start {
-            Start::Now => follower.first = Some(follower.begin()).filter(|first| !first.is_empty()),
+            Start::Now => {
+                follower.use_reached_mark(follower.passed);
+                follower.first = Some(follower.begin()).filter(|first| !first.is_empty());
+            }
             Start::Since(permitted) => follower.start_in_past(app, *permitted).await?,
             Start::AllSince(permitted) => follower.start_with_whole_past(app, *permitted).await?,
-            Start::Behind(cursor) => follower.resume(app, cursor),
+            Start::Behind(resumption) => follower.resume(app, resumption).await?,
         }
         Ok(follower)
     }
@@ -119,12 +142,42 @@ impl Follower {
         Bytes::from(out)
     }
 
-    fn resume(&mut self, app: &App, cursor: TailCursor) {
-        self.passed = cursor;
+    async fn resume(&mut self, app: &App, resumption: Resumption) -> Result<(), Failure> {
+        match resumption {
+            Resumption::Own(cursor, mark) => {
+                self.passed = cursor;
+                mark.iter().for_each(|mark| self.use_mark(mark));
+            }
+            Resumption::OfMember(member, mark) => {
+                self.use_mark(&mark);
+                let entry = app.backend.search().tail_entry(member, mark).await?;
+                self.passed = TailCursor::behind(entry.local_seq);
+                self.passed_elsewhere = entry.passed_blocks;
+            }
+        }
         self.behind = true;
         if app.backend.search().lacks_past_events(self.filter.class) {
             self.resuming = Some(Arc::new(self.filter.rows.permitted().clone()));
         }
+        Ok(())
+    }
+
+    /// Puts a mark into all further cursors.
+    fn use_mark(&mut self, mark: &TailMark) {
+        self.writer = Arc::new(Writer { format: self.writer.format.clone(), node: issuer_text(&self.node, mark) });
+    }
+
+    fn use_reached_mark(&mut self, passed: TailCursor) {
+        if let Some(mark) = self.marks.reached(passed.floor()) {
+            self.use_mark(&mark);
+        }
+    }
+
+    async fn renew_mark(&mut self) {
+        let Some(backend) = self.backend.upgrade().filter(|_| self.writer.format.has_cursors()) else { return };
+        self.use_reached_mark(self.passed);
+        self.marks.take(backend.search(), self.filter.class, order_of(self.polled.is_some())).await;
+        self.use_reached_mark(self.passed);
     }
 
     /// Checks a page of the tail's past, and returns the number of stored events that it could not read.
@@ -162,6 +215,7 @@ impl Follower {
         let answer = run(app, request, Deadline::within(app.options.query_timeout)).await?;
         let skipped = self.check_past(&answer)?;
         let passed = TailCursor::behind(answer.local_seq);
+        self.use_reached_mark(passed);
         let mut out = Vec::new();
         let count = answer.answer.rows.len();
         for (n, row) in answer.answer.rows.iter().rev().enumerate() {
@@ -219,6 +273,7 @@ impl Follower {
 
     async fn more(&mut self) -> Option<Bytes> {
         loop {
+            self.renew_mark().await;
             let piece = match (self.polled_query(), self.resuming.clone()) {
                 (Some(permitted), _) => self.poll(permitted, TailOrder::Headers).await?,
                 (None, Some(permitted)) => self.poll(permitted, TailOrder::Bodies).await?,
@@ -382,7 +437,8 @@ impl Follower {
     }
 
     /// Writes the unsent part of some batches. A filter can take seconds, so it runs off the async threads.
-    async fn show(&mut self, batches: Vec<TailBatch>, out: &mut Vec<u8>) -> Option<Shown> {
+    async fn show(&mut self, mut batches: Vec<TailBatch>, out: &mut Vec<u8>) -> Option<Shown> {
+        batches.retain(|batch| self.passed_elsewhere.get(&batch.log).is_none_or(|passed| batch.seq >= *passed));
         if !batches.iter().any(|batch| self.filter.is_of(batch)) {
             return Some(Shown::All);
         }

@@ -28,6 +28,10 @@ impl Format {
         !matches!(self, Format::Victoria)
     }
 
+    pub(super) fn has_cursors(&self) -> bool {
+        matches!(self, Format::Ndjson { cursors: true } | Format::Sse)
+    }
+
     pub(super) fn content_type(&self) -> &'static str {
         match self {
             Format::Ndjson { .. } | Format::Victoria | Format::Loki { .. } => "application/x-ndjson",
@@ -39,7 +43,7 @@ impl Format {
 /// Serializes the output of one tail.
 pub(super) struct Writer {
     pub(super) format: Format,
-    /// The id of this node, for cursors.
+    /// The id of this node and its mark, for cursors.
     pub(super) node: String,
 }
 

@@ -4,6 +4,7 @@ mod batch_filter;
 mod cursor;
 mod follower;
 mod format;
+mod marks;
 mod pipes;
 mod several;
 
@@ -30,7 +31,7 @@ use crate::http::routes::Routes;
 use crate::routes::query::{self, ParsedQuery, moment};
 use crate::schemas::common::extra_filters_parameter;
 
-pub(crate) use cursor::TailCursor;
+pub(crate) use cursor::Resumption;
 pub(crate) use format::Format;
 pub(crate) use pipes::lens;
 
@@ -63,7 +64,10 @@ pub(super) fn routes(api: &mut Routes) {
         op.with(extra_filters_parameter);
         op.query("since")
             .about("First send up to 10,000 past events since this time, in time order: `5m` or a timestamp");
-        op.query("cursor").about("Resume after this cursor. A cursor from another node gets 410");
+        op.query("cursor").about(
+            "Resume after this cursor. On another member of the cluster, the last events may come again. A cursor \
+             from any other node gets 410",
+        );
         op.header("Last-Event-ID").about("Same as `cursor`; sent by a reconnecting browser");
         op.query("cursors").boolean().default(false).about(
             "NDJSON only: send a cursor at the start, after each block's rows and when idle; implied by `cursor`",
@@ -116,7 +120,7 @@ pub(crate) enum Start {
     /// With all of this query's results, followed by new events. The past events have no cursors.
     AllSince(Box<PermittedQuery>),
     /// After the position that an earlier tail reached.
-    Behind(TailCursor),
+    Behind(Resumption),
 }
 
 /// Streams the events that match a filter.
@@ -157,7 +161,7 @@ fn start(app: &App, params: &mut Params, headers: &HeaderMap, parsed: &ParsedQue
     let last = headers.get("last-event-id").and_then(|value| value.to_str().ok()).map(str::to_owned);
     let cursor = params.take("cursor")?.filter(|text| !text.is_empty());
     match (last.or(cursor), since) {
-        (Some(text), _) => Ok(Start::Behind(TailCursor::parse(&text, &app.backend.status().node)?)),
+        (Some(text), _) => Ok(Start::Behind(Resumption::parse(&text, &app.backend.status().node)?)),
         (None, Some(since)) => Ok(Start::Since(Box::new(parsed.since(since)?))),
         (None, None) => Ok(Start::Now),
     }

@@ -36,8 +36,11 @@ impl FirstPages {
             requested_at: request.reference_time,
             local_seq: page.local_seq,
         };
-        let coverage = match request.cursor.as_ref().map(|cursor| cursor.complete_as_of) {
+        let coverage = match request.cursor.as_ref().filter(|cursor| !cursor.is_moved).map(|it| it.complete_as_of) {
+            // A cursor from another member starts on this node's blocks, as a first page does.
             None => {
+                let earlier = request.cursor.as_ref().and_then(|cursor| cursor.complete_as_of);
+                let current = Coverage { as_of: earlier.map_or(current.as_of, |it| it.min(current.as_of)), ..current };
                 if page.cursor.is_some() && !current.missing.is_empty() {
                     self.remember(key, current.clone());
                 }

@@ -96,11 +96,12 @@ impl Queries {
     async fn answer_within(
         self: Arc<Queries>,
         reach: Reach,
-        request: QueryRequest,
+        mut request: QueryRequest,
     ) -> Result<QueryAnswer, QueryFailure> {
         let span = trace::query_span(&request);
         let arrived = Instant::now();
         self.shared.startup_barrier.wait().await;
+        self.take_over_cursor(&mut request).await;
         let admitted = self.admission.admit(Lane::Events).await;
         let slot = admitted.inspect_err(|failure| span.in_scope(|| trace::log_failure(failure)))?;
         span.in_scope(|| tracing::debug!(waited_ms = arrived.elapsed().as_millis(), "started a query"));

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use tokio::sync::broadcast;
 use vigil_backend::{
-    Boxed, HolderCheck, Metrics, Neighbours, QueryAnswer, QueryFailure, QueryRequest, SearchBackend, TailBatch,
-    TailOrder, TailReceiver, TailStep,
+    Boxed, HolderCheck, Metrics, Neighbours, PendingMark, QueryAnswer, QueryFailure, QueryRequest, SearchBackend,
+    TailBatch, TailEntry, TailMark, TailOrder, TailReceiver, TailStep,
 };
-use vigil_index::Row;
-use vigil_model::{Class, EventId};
+use vigil_index::{QueryError, Row};
+use vigil_model::{Class, EventId, NodeId};
 use vigil_query::{Permission, PermittedQuery};
 
 use super::queries::Queries;
@@ -106,6 +106,21 @@ impl SearchBackend for SearchService {
 
     fn lacks_past_events(&self, class: Class) -> bool {
         self.queries.store.dropped().iter().any(|(_, of, _)| *of == class)
+    }
+
+    fn tail_mark(&self, class: Class, order: TailOrder) -> Boxed<'static, Result<Option<PendingMark>, QueryFailure>> {
+        Box::pin(self.queries.clone().supervised(move |queries, _| {
+            queries.tail_mark(class, order).map_err(|error| QueryFailure::Failed(error.to_string()))
+        }))
+    }
+
+    fn tail_entry(&self, issuer: NodeId, mark: TailMark) -> Boxed<'static, Result<TailEntry, QueryFailure>> {
+        Box::pin(self.queries.clone().supervised(move |queries, _| {
+            if queries.members.snapshot().member(&issuer).is_none() {
+                return Err(QueryError::CursorOtherNode(issuer.to_string()).into());
+            }
+            queries.tail_entry(&mark).map_err(|error| QueryFailure::Failed(error.to_string()))
+        }))
     }
 
     fn tail_step(
