@@ -14,7 +14,7 @@ use crate::{Access, Boxed, ClusterFailure};
 /// The result of an operation on a subscription.
 pub type Outcome<T> = Boxed<'static, Result<T, ClusterFailure>>;
 
-/// The subscriptions of one node. Each belongs to the scope under which it was created.
+/// The subscriptions of the cluster, as one node has them. Each belongs to the scope under which it was created.
 pub trait SubscriptionBackend: Send + Sync {
     /// Creates a subscription durably, or checks that the existing one fits the request.
     fn ensure(&self, name: String, request: SubscriptionRequest, consumer: Consumer) -> Outcome<Ensured>;
@@ -26,6 +26,9 @@ pub trait SubscriptionBackend: Send + Sync {
 
     /// Deletes a subscription, which ends its readers.
     fn delete(&self, name: String, consumer: Consumer) -> Outcome<Subscription>;
+
+    /// Sets the position anew, durably. The batches that readers hold are void.
+    fn seek(&self, name: String, to: SeekTarget, consumer: Consumer) -> Outcome<Subscription>;
 
     /// Adds a reader, which loses its batches if it acknowledges none for `lease`.
     fn join(&self, name: String, lease: Duration, consumer: Consumer) -> Outcome<Box<dyn SubscriptionReader>>;
@@ -75,6 +78,29 @@ pub struct SubscriptionRequest {
     pub class: Option<String>,
     /// Whether a new subscription starts with the oldest event, and not at the present.
     pub from_start: bool,
+    /// Sets an event aside once readers have failed on it this many times; 0 for never. Defaults to the stored number,
+    /// or to never for a new name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub set_aside_after: Option<u32>,
+}
+
+/// `POST /v1/subscriptions/{name}/seek`
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SeekRequest {
+    /// `start`, `now`, a time such as `2h` or a timestamp, or `set-aside` to deliver the events again that were set aside.
+    pub to: String,
+}
+
+/// Where a subscription goes on after a seek.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SeekTarget {
+    Start,
+    /// With the events that the cluster accepted at this time.
+    Time(Timestamp),
+    Present,
+    /// Where it is, and with the events that were set aside.
+    SetAside,
 }
 
 /// A named consumer and its progress.
@@ -87,7 +113,7 @@ pub struct Subscription {
     pub class: String,
     pub created_at: String,
     pub created_by: String,
-    /// Number of connected readers.
+    /// Number of readers that are connected to this node.
     pub readers: u64,
     /// Number of events that readers hold and have not acknowledged.
     pub in_flight: u64,
@@ -101,6 +127,10 @@ pub struct Subscription {
     pub lag_seconds: u64,
     /// Number of gaps that its readers have acknowledged.
     pub gaps: u64,
+    /// After how many failures an event is set aside; null for never.
+    pub set_aside_after: Option<u32>,
+    /// The ids of the events that were set aside.
+    pub set_aside: Vec<String>,
     /// Why some events cannot be delivered at present.
     pub problem: Option<String>,
 }
@@ -109,7 +139,7 @@ pub struct Subscription {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct SubscriptionList {
-    /// The name of the node. Other members have their own subscriptions.
+    /// The name of the node that has answered.
     pub node: String,
     pub subscriptions: Vec<Subscription>,
 }
@@ -151,7 +181,7 @@ open_enum! {
     pub enum GapReason {
         /// Retention or a size limit has deleted them.
         Deleted = "deleted",
-        /// They have moved to cold storage.
+        /// They are in cold storage, which this node can neither read nor ask other members for.
         Archived = "archived",
         /// Only other members hold them, and `query.remote` is off.
         Elsewhere = "elsewhere",

@@ -32,7 +32,7 @@ const PROBLEM_INTERVAL: Duration = Duration::from_secs(3);
         vigil subscribe errors level:error --json\n  \
         vigil subscribe backfill --from-start --limit 1000 --json\n  \
         vigil subscribe tickets --class incidents --json\n",
-    after_help = "A subscription exists on the node where it was created, until `vigil subscriptions delete`. Several \
+    after_help = "A subscription exists on every full member, until `vigil subscriptions delete`. Several \
         readers of a name share its events. Events that were deleted before they were read are reported on stderr.",
     help_template = template()
 )]
@@ -51,6 +51,9 @@ pub(crate) struct SubscribeArgs {
     /// What to follow: logs (the default), traces, metrics, incidents, findings, audit or control
     #[arg(long)]
     class: Option<String>,
+    /// Set an event aside once readers have failed on it N times; 0 for never. It is kept with the subscription
+    #[arg(long, value_name = "N")]
+    set_aside_after: Option<u32>,
 }
 
 /// A batch, or the reason why the stream ends.
@@ -78,7 +81,8 @@ pub(crate) fn run(context: &Context, args: SubscribeArgs) -> Result<Exit, Failur
     interrupt::watch(|| {});
     let path = format!("/v1/subscriptions/{}", segment(&args.name));
     let query = Some(args.query.join(" ")).filter(|query| !query.trim().is_empty());
-    client.put(&path, &SubscriptionRequest { query, class: args.class, from_start: args.from_start })?;
+    let SubscribeArgs { class, from_start, set_aside_after, .. } = args;
+    client.put(&path, &SubscriptionRequest { query, class, from_start, set_aside_after })?;
     watch_problems(context.client()?, path.clone(), context.style);
     let mut subscriber = Subscriber { client, style: context.style, path, events_left: args.limit, exit: Exit::Ok };
     while !subscriber.is_done() {
@@ -95,7 +99,8 @@ fn watch_problems(client: Client, path: String, style: OutputStyle) {
         loop {
             std::thread::sleep(PROBLEM_INTERVAL);
             // The reader of the stream reports a node that is away.
-            let Ok(Subscription { problem, .. }) = client.fetch_json(&path, &[]) else { continue };
+            let Ok(subscription) = client.fetch_json::<Subscription>(&path, &[]) else { continue };
+            let problem = subscription.problem.clone().or_else(|| super::subscriptions::set_aside_text(&subscription));
             if let Some(text) = problem.as_ref().filter(|_| problem != reported) {
                 warn(&style, text);
             }

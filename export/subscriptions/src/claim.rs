@@ -13,11 +13,13 @@ pub struct Claim {
     events: Vec<(LogId, Vec<u64>)>,
     /// Takes the place of `events` in a batch of incidents.
     changes: Vec<(IncidentId, Change)>,
+    first_event: Option<EventId>,
 }
 
 impl Claim {
     /// Notes the next event of the batch. Its block must be examined as well.
     pub fn deliver_event(&mut self, id: &EventId) {
+        self.first_event.get_or_insert(*id);
         match self.events.last_mut() {
             Some((log, places)) if *log == id.log => places.push(place(id)),
             _ => self.events.push((id.log, vec![place(id)])),
@@ -56,6 +58,15 @@ impl Claim {
     /// Returns the number of events in the batch.
     pub fn events(&self) -> usize {
         self.changes.len() + self.events.iter().map(|(_, places)| places.len()).sum::<usize>()
+    }
+
+    /// Returns the id of its event, if it has exactly one.
+    pub(crate) fn only_event(&self) -> Option<String> {
+        if self.events() != 1 {
+            return None;
+        }
+        let of_change = || self.changes.first().map(|(incident, change)| change.id(*incident));
+        self.first_event.map(|id| id.to_string()).or_else(of_change)
     }
 
     /// Returns what acknowledging the whole batch adds.

@@ -43,6 +43,13 @@ pub struct Change {
     pub kind: ChangeKind,
 }
 
+impl Change {
+    /// Returns its `_id`. A change is in no block, so that is derived from it.
+    pub fn id(&self, incident: IncidentId) -> String {
+        format!("{incident}.{}.{}", self.kind.name(), self.at.0)
+    }
+}
+
 /// What a node knows of an incident's course.
 #[derive(Clone, Debug)]
 pub struct Course {

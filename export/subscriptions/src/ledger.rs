@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::limits::{ENDED_LEASES_MAX, LEASE_MAX, READER_BATCHES_MAX};
-use crate::{Claim, Position};
+use crate::failures::Failures;
+use crate::limits::{ENDED_LEASES_MAX, LEASE_MAX, READER_BATCHES_MAX, SET_ASIDE_MAX};
+use crate::{Claim, Position, Progress};
 
 /// A reader that has lost its batches gets none for as long as it has been overdue, within these bounds. So the other
 /// readers get them first, and copies do not pile up in its connection.
@@ -24,18 +25,8 @@ pub struct ReaderId(u64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BatchId(pub u64);
 
-/// The part of a [`Ledger`] that survives a restart.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Progress {
-    pub position: Position,
-    /// Number of acknowledged events. One that was acknowledged in two batches counts twice.
-    pub events: u64,
-    /// Number of acknowledged gaps.
-    pub gaps: u64,
-}
-
 /// Why an acknowledgement changed nothing.
-#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub enum AcknowledgeError {
     #[error("the node does not know this batch, or no longer does")]
     UnknownBatch,
@@ -89,11 +80,29 @@ pub struct Ledger {
     /// Kept so that a late or repeated acknowledgement succeeds. Oldest first.
     ended: VecDeque<Lease>,
     last_id: u64,
+    failures: Failures,
 }
 
 impl Ledger {
     pub fn new(progress: Progress) -> Ledger {
         Ledger { progress, ..Ledger::default() }
+    }
+
+    /// Sets after how many failures an event is set aside; `None` for never.
+    pub fn set_aside_after(&mut self, failures: Option<u32>) {
+        self.failures.set_limit(failures);
+    }
+
+    /// Replaces the progress, even by an earlier one. The batches that are lent can no longer be acknowledged.
+    pub fn reset(&mut self, progress: Progress) {
+        self.progress = progress;
+        self.leases.clear();
+        self.ended.clear();
+    }
+
+    /// Returns how many events the next batch may have, if the reader asks for `wanted`.
+    pub fn batch_events(&self, wanted: usize) -> usize {
+        if self.failures.lends_singly() { wanted.min(1) } else { wanted }
     }
 
     /// Adds a reader, which loses its batches if it acknowledges none for `lease`.
@@ -106,6 +115,7 @@ impl Ledger {
     /// Removes a reader, and frees its batches.
     pub fn leave(&mut self, reader: ReaderId) {
         self.readers.remove(&reader);
+        self.note_failure(|lease| lease.reader == reader);
         self.end_leases(|lease| lease.reader == reader);
     }
 
@@ -119,6 +129,7 @@ impl Ledger {
                 late.push(*id);
             }
         }
+        late.iter().for_each(|reader| self.note_failure(|lease| lease.reader == *reader));
         self.end_leases(|lease| late.contains(&lease.reader));
     }
 
@@ -137,7 +148,8 @@ impl Ledger {
     /// Whether a reader may get another batch.
     pub fn has_room(&self, reader: ReaderId) -> bool {
         let is_paused = self.readers.get(&reader).is_some_and(|reader| reader.paused_until.is_some());
-        !is_paused && self.batches_of(reader) < READER_BATCHES_MAX
+        let batches_max = if self.failures.lends_singly() { 1 } else { READER_BATCHES_MAX };
+        !is_paused && self.batches_of(reader) < batches_max
     }
 
     /// Lends a batch with this many gaps. Returns `None` if the reader has left meanwhile.
@@ -165,9 +177,15 @@ impl Ledger {
         self.progress.position.merge(&lease.claim.first(count));
         self.progress.events += count.saturating_sub(lease.counted_events) as u64;
         self.progress.gaps += std::mem::take(&mut lease.uncounted_gaps) as u64;
+        if count > lease.counted_events {
+            self.failures.note_passed(&lease.claim, count - lease.counted_events);
+        }
         lease.counted_events = lease.counted_events.max(count);
         if let Some(reader) = self.readers.get_mut(&lease.reader) {
             reader.note_acknowledgement(self.ended.iter().any(|ended| ended.id == id), now);
+        }
+        if count == 0 {
+            self.note_failure(|lease| lease.id == id);
         }
         self.end_leases(|lease| lease.id == id);
         Ok(count)
@@ -180,6 +198,18 @@ impl Ledger {
     /// Returns the number of events that are lent.
     pub fn in_flight(&self) -> usize {
         self.leases.iter().map(|lease| lease.claim.events()).sum()
+    }
+
+    /// Blames the oldest of these batches, because a reader works on its batches in order.
+    fn note_failure(&mut self, has_failed: impl Fn(&Lease) -> bool) {
+        let Some(Lease { claim, .. }) = self.leases.iter().find(|lease| has_failed(lease)) else { return };
+        let Some(id) = self.failures.note_failure(claim) else { return };
+        if self.progress.set_aside.len() < SET_ASIDE_MAX {
+            let event = Position { incidents_until: None, ..claim.whole().without(&claim.first(0)) };
+            self.progress.position.merge(&event);
+            self.progress.set_aside.insert(id, event);
+            self.failures.note_passed(claim, 1);
+        }
     }
 
     fn end_leases(&mut self, ends: impl Fn(&Lease) -> bool) {

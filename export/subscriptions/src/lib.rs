@@ -5,13 +5,16 @@
 //! log, so no event is copied or queued.
 
 mod claim;
+mod failures;
 pub mod incidents;
 mod ledger;
 pub mod limits;
 mod position;
+mod progress;
 mod topic;
 
 pub use claim::Claim;
-pub use ledger::{AcknowledgeError, BatchId, Ledger, Progress, ReaderId};
+pub use ledger::{AcknowledgeError, BatchId, Ledger, ReaderId};
 pub use position::Position;
+pub use progress::Progress;
 pub use topic::{Topic, UnknownTopic};

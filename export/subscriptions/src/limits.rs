@@ -2,8 +2,14 @@
 
 use std::time::Duration;
 
-/// Subscriptions on one node.
+/// Subscriptions that were created on one node.
 pub const SUBSCRIPTIONS_MAX: usize = 256;
+/// Subscriptions on one node, with the copies of other members' ones.
+pub const COPIES_MAX: usize = 4_096;
+/// Deleted subscriptions that the members remember.
+pub const DELETIONS_MAX: usize = 1_024;
+/// Events of one subscription that are set aside. Further ones are delivered again and again.
+pub const SET_ASIDE_MAX: usize = 1_000;
 /// Length of a subscription's name.
 pub const NAME_BYTES_MAX: usize = 64;
 /// Events in one batch.

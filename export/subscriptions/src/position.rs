@@ -44,6 +44,25 @@ impl Position {
         self.incidents_until = self.incidents_until.max(other.incidents_until);
     }
 
+    /// Returns what is not also in `other`.
+    pub(crate) fn without(&self, other: &Position) -> Position {
+        let mut rest = self.clone();
+        for (log, places) in &other.logs {
+            rest.remove_places(*log, places);
+        }
+        rest.incidents.retain(|incident, changes| {
+            changes.retain(|change| !other.incidents.get(incident).is_some_and(|theirs| theirs.contains(change)));
+            !changes.is_empty()
+        });
+        rest
+    }
+
+    /// Returns what is in both.
+    pub(crate) fn common(&self, other: &Position) -> Position {
+        let incidents_until = self.incidents_until.min(other.incidents_until);
+        Position { incidents_until, ..self.without(&self.without(other)) }
+    }
+
     /// Adds all events of these blocks.
     pub fn add_blocks(&mut self, log: LogId, seqs: Range<u64>) {
         let places = seqs.start * PLACES_PER_BLOCK..seqs.end * PLACES_PER_BLOCK;

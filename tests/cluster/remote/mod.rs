@@ -3,6 +3,7 @@
 mod failures;
 mod front_ends;
 mod full_node;
+mod load_balancer;
 mod reader;
 mod rules;
 mod tails;

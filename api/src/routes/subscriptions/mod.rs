@@ -8,10 +8,10 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use vigil_backend::subscriptions::{
-    AcknowledgeRequest, Acknowledged, Consumer, Subscription, SubscriptionBackend, SubscriptionList,
-    SubscriptionRequest,
+    AcknowledgeRequest, Acknowledged, Consumer, SeekRequest, SeekTarget, Subscription, SubscriptionBackend,
+    SubscriptionList, SubscriptionRequest,
 };
-use vigil_backend::{Credentials, FailureKind};
+use vigil_backend::{Credentials, FailureKind, read_time};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
@@ -26,7 +26,7 @@ use crate::routes::query::fault;
 pub(super) fn routes(api: &mut Routes) {
     stream::routes(api);
     api.get("/v1/subscriptions", Need::Read, list, |op| {
-        op.id("listSubscriptions").summary("List the subscriptions of this node");
+        op.id("listSubscriptions").summary("List the subscriptions");
         op.response(200).json::<SubscriptionList>().about("Those that the caller may know of");
         op.errors(&[403]);
     });
@@ -39,8 +39,8 @@ pub(super) fn routes(api: &mut Routes) {
     api.put("/v1/subscriptions/{name}", Need::Read, ensure, |op| {
         op.id("ensureSubscription").summary("Create a subscription unless it exists");
         op.details(
-            "It exists only on this node. An existing one must have the same query and class, and have been created \
-             under the same scope.",
+            "Every full member keeps a copy, so its readers can use any of them. An existing one must have the same \
+             query and class, and have been created under the same scope.",
         );
         op.path("name").about("Name of the subscription");
         op.required_body().json::<SubscriptionRequest>();
@@ -52,6 +52,14 @@ pub(super) fn routes(api: &mut Routes) {
         op.path("name").about("Name of the subscription");
         op.response(200).json::<Subscription>().about("Its last state");
         op.errors(&[403, 404]);
+    });
+    api.post("/v1/subscriptions/{name}/seek", Need::Read, seek, |op| {
+        op.id("seekSubscription").summary("Move a subscription back or forward");
+        op.details("The batches that readers hold can no longer be acknowledged.");
+        op.path("name").about("Name of the subscription");
+        op.required_body().json::<SeekRequest>();
+        op.response(200).json::<Subscription>().about("The subscription at its new position");
+        op.errors(&[400, 403, 404]);
     });
     api.post("/v1/subscriptions/{name}/ack", Need::Read, acknowledge, |op| {
         op.id("acknowledgeSubscription").summary("Acknowledge one batch of a subscription");
@@ -112,6 +120,25 @@ async fn delete(State(app): State<Arc<App>>, Path(name): Path<String>, request: 
     let act = AuditedAction::of("subscription.delete", &request).with("subscription.name", &name);
     let deleted = backend(&app)?.delete(name, consumer).await.map_err(Failure::Cluster);
     Ok(reply::json(StatusCode::OK, &act.end(&app, deleted).await?))
+}
+
+/// `POST /v1/subscriptions/{name}/seek`
+async fn seek(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Result<Response, Failure> {
+    let consumer = consumer(&app, &request)?;
+    Params::of_uri(request.uri()).finish(&[])?;
+    let act = AuditedAction::of("subscription.seek", &request).with("subscription.name", &name);
+    let SeekRequest { to } = json_body::read(&app, request).await?;
+    let target = match to.as_str() {
+        "start" => SeekTarget::Start,
+        "now" => SeekTarget::Present,
+        "set-aside" => SeekTarget::SetAside,
+        time => SeekTarget::Time(read_time(time, app.backend.now()).map_err(|why| Failure::parameter("to", why))?),
+    };
+    if matches!(target, SeekTarget::Time(time) if time > app.backend.now()) {
+        return Err(Failure::parameter("to", "must not be in the future"));
+    }
+    let moved = backend(&app)?.seek(name, target, consumer).await.map_err(Failure::Cluster);
+    Ok(reply::json(StatusCode::OK, &act.with("subscription.to", to).end(&app, moved).await?))
 }
 
 /// `POST /v1/subscriptions/{name}/ack`

@@ -6,6 +6,7 @@ use vigil_backend::subscriptions::{Subscription, SubscriptionList};
 use vigil_client::Client;
 
 use super::Finding;
+use crate::commands::subscriptions::set_aside_text;
 use crate::output::relative_time::span;
 
 const CHECK: &str = "subscriptions";
@@ -26,6 +27,10 @@ fn warning(subscription: &Subscription) -> Option<Finding> {
     let Subscription { name, problem, readers, lag_seconds, .. } = subscription;
     if let Some(problem) = problem {
         return Some(Finding::warning(CHECK, format!("{name}: {problem}"), "check the disk, and see: vigil peers"));
+    }
+    if let Some(what) = set_aside_text(subscription) {
+        let fix = format!("repair its consumer, and run: vigil subscriptions seek {name} set-aside");
+        return Some(Finding::warning(CHECK, format!("{name}: {what}"), fix));
     }
     let lag = Duration::from_secs(*lag_seconds);
     let fix = match readers {

@@ -160,7 +160,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     crate::alerts::briefing::serve(foundation, access.accounts.clone(), incident_service.clone());
     let feeds = Feeds::new(foundation, queries.clone(), incident_service.clone(), parts.cipher.clone())?;
     let forwarding = Forwarding::new(foundation, feeds.clone());
-    let subscriptions = Subscriptions::load(feeds.clone())?;
+    let subscriptions = Subscriptions::load(feeds.clone(), foundation.calls.clone())?;
     let reports = Reports { queries: queries.clone(), incidents: incident_service.clone() };
     let rule_runner = Arc::new(RuleRunner { rules: rules.clone(), incident_service: incident_service.clone() });
     let mut runners = routing::runners(&alert_state);

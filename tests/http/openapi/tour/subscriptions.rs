@@ -14,6 +14,7 @@ pub(super) fn all(api: &mut Checker) {
         violations(&api.document, &json!({"$ref": "#/components/schemas/SubscriptionBatch"}), &batch, "a batch");
     api.violations.extend(found);
     api.call("POST /v1/subscriptions/tour/ack", json!({"batch": batch["batch"], "count": 1}));
+    api.call("POST /v1/subscriptions/tour/seek", json!({"to": "start"}));
     api.get("/v1/subscriptions");
     api.get("/v1/subscriptions/tour");
     api.call("DELETE /v1/subscriptions/tour", NO_BODY);

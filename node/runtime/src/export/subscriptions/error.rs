@@ -7,7 +7,7 @@ use vigil_crdt::StoreError;
 use vigil_index::{LensError, QueryError};
 use vigil_model::RecordError;
 use vigil_query::{Denied, ParseError};
-use vigil_subscriptions::limits::{NAME_BYTES_MAX, SUBSCRIPTIONS_MAX};
+use vigil_subscriptions::limits::{COPIES_MAX, NAME_BYTES_MAX, SUBSCRIPTIONS_MAX};
 use vigil_subscriptions::{AcknowledgeError, Topic, UnknownTopic};
 
 use crate::base::error::RunError;
@@ -35,11 +35,11 @@ pub(crate) enum FeedError {
     OtherScope,
     #[error("only its creator or an operator may delete a subscription")]
     NotCreator,
-    #[error("this node has no subscription `{0}`")]
+    #[error("there is no subscription `{0}` on this node or a connected member")]
     Unknown(String),
     #[error("the subscription exists with the class {topic} and the query `{query}`")]
     Differs { topic: Topic, query: String },
-    #[error("this node has {SUBSCRIPTIONS_MAX} subscriptions, which is the maximum")]
+    #[error("this node has created {SUBSCRIPTIONS_MAX} subscriptions or keeps {COPIES_MAX}, which is the maximum")]
     TooMany,
     #[error(transparent)]
     Acknowledge(#[from] AcknowledgeError),
@@ -80,11 +80,7 @@ impl From<FeedError> for ClusterFailure {
                 "all readers of a name must see the same events; use a token like its creator's, or another name",
             ),
             FeedError::NotCreator => (Forbidden, "forbidden", ""),
-            FeedError::Unknown(_) => (
-                NotFound,
-                "unknown_subscription",
-                "a subscription exists only on the node where it was created; see: vigil subscriptions",
-            ),
+            FeedError::Unknown(_) => (NotFound, "unknown_subscription", "see: vigil subscriptions"),
             FeedError::Differs { .. } => {
                 (Conflict, "subscription_differs", "choose another name, or first run: vigil subscriptions delete NAME")
             }

@@ -175,9 +175,8 @@ impl RememberedIncident {
     fn row(&self, change: Change, selection: &Selection) -> Result<Option<Row>, FeedError> {
         let mut records = Records::new();
         records.push(&mut self.fields(change), change.at, false)?;
-        // A change is in no block, so its id is replaced by one that is derived from it.
         let no_id = EventId { log: LogId::default(), seq: 0, class: Class::Findings, offset: 0 };
-        let id = OwnedValue::Str(format!("{}.{}.{}", self.incident.id, change.kind.name(), change.at.0));
+        let id = OwnedValue::Str(change.id(self.incident.id));
         let Some(row) = records.get(0).and_then(|record| selection.row(no_id, &record)) else { return Ok(None) };
         let columns = row.columns().map(|(name, value)| (name.into(), if name == "_id" { &id } else { value }.clone()));
         Ok(Some(Row::new(columns)))

@@ -15,7 +15,9 @@ mod rights;
 mod samples;
 mod selection;
 mod service;
+mod sharing;
 mod source;
+mod stored;
 
 pub(crate) use self::batch::Batch;
 pub(crate) use self::error::FeedError;

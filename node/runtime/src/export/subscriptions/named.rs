@@ -1,17 +1,18 @@
 //! One named subscription: its ledger, its source and its file.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use vigil_backend::Access;
-use vigil_backend::subscriptions::{AcknowledgeRequest, Consumer, Delivery, Subscription};
+use vigil_backend::subscriptions::{AcknowledgeRequest, Consumer, Delivery, SeekTarget, Subscription};
 use vigil_model::Timestamp;
-use vigil_subscriptions::{AcknowledgeError, BatchId, Ledger, Position, Progress, ReaderId, Topic};
+use vigil_subscriptions::{AcknowledgeError, BatchId, Ledger, Position, Progress, ReaderId};
 
 use super::rights::Rights;
 use super::source::{Lag, Source};
+use super::stored::{Definition, Deletions, Origins, SetAsideAfter, Stored, short_id};
 use super::{FeedError, Feeds};
 use crate::base::clock;
 use crate::base::clock::Instant;
@@ -21,33 +22,42 @@ pub(super) const KEY_PREFIX: &str = "named.";
 /// How long a problem is shown. Only another read finds out whether it lasts.
 const PROBLEM_SHOWN: Duration = Duration::from_secs(60);
 
-/// What never changes about a subscription.
-#[derive(Clone, Serialize, Deserialize)]
-pub(super) struct Definition {
-    pub(super) topic: Topic,
-    pub(super) query: String,
-    pub(super) rights: Rights,
-    pub(super) created_at: Timestamp,
-    pub(super) created_by: String,
-}
-
-/// The content of its file.
-#[derive(Serialize, Deserialize)]
-struct Stored {
-    definition: Definition,
-    progress: Progress,
-    acknowledged_at: Option<Timestamp>,
-}
+/// The last revision of any subscription. A name that is created again must not repeat one.
+static LAST_REVISION: AtomicU64 = AtomicU64::new(0);
 
 #[derive(Default)]
 struct State {
     ledger: Ledger,
     acknowledged_at: Option<Timestamp>,
+    origins: Origins,
+    set_aside_after: SetAsideAfter,
+    /// Changes whenever the file is written.
+    revision: u64,
+    /// A member with another subscription of this name, and the origins of that one.
+    namesake: Option<(String, Origins)>,
     /// As last measured.
     lag: Lag,
     /// What the last read met, and when.
     problem: Option<(String, Instant)>,
     is_deleted: bool,
+}
+
+impl State {
+    fn change_set_aside_after(&mut self, change: SetAsideAfter) {
+        self.set_aside_after = self.set_aside_after.max(change);
+        self.ledger.set_aside_after(self.set_aside_after.failures);
+    }
+
+    fn problem(&self) -> Option<String> {
+        let of_read = self.problem.clone().filter(|(_, at)| at.elapsed() < PROBLEM_SHOWN).map(|(problem, _)| problem);
+        let of_namesake = |(member, _): &(String, Origins)| {
+            format!(
+                "{member} has a separate subscription of this name, so a reader that moves between the two misses \
+                 events; delete one, and give its consumer another name"
+            )
+        };
+        of_read.or_else(|| self.namesake.as_ref().map(of_namesake))
+    }
 }
 
 /// The result of one read.
@@ -72,7 +82,7 @@ pub(super) struct Named {
     pub(super) changes: watch::Sender<()>,
     /// The origin of the ledger's clock.
     opened: Instant,
-    /// Tells its batches from those before a restart, and from those of other subscriptions.
+    /// Tells its batches from those of other nodes and subscriptions, and from those before a restart.
     batch_prefix: String,
 }
 
@@ -88,30 +98,136 @@ impl Named {
         definition: Definition,
         from_start: bool,
     ) -> Result<Named, FeedError> {
-        let progress = Progress { position: feeds.start(definition.topic, from_start)?, ..Progress::default() };
-        let named = Named::new(feeds, name, Stored { definition, progress, acknowledged_at: None })?;
+        let stored = Stored {
+            progress: Progress::starting_after(feeds.start(definition.topic, from_start)?),
+            origins: Origins::new(&feeds.queries.node, definition.created_at),
+            definition,
+            acknowledged_at: None,
+            set_aside_after: SetAsideAfter::default(),
+        };
+        Named::copy(feeds, name, stored)
+    }
+
+    /// Keeps a subscription of another member. Durable on return.
+    pub(super) fn copy(feeds: &Feeds, name: &str, stored: Stored) -> Result<Named, FeedError> {
+        let named = Named::new(feeds, name, stored)?;
         named.save()?;
         Ok(named)
     }
 
     pub(super) fn load(feeds: &Feeds, name: &str) -> Result<Named, FeedError> {
-        let stored = feeds.files.load(&key(name))?.ok_or_else(|| FeedError::Unknown(name.to_owned()))?;
+        let mut stored: Stored = feeds.files.load(&key(name))?.ok_or_else(|| FeedError::Unknown(name.to_owned()))?;
+        if stored.origins.is_empty() {
+            stored.origins = Origins::inherited(&feeds.queries.node, stored.definition.created_at);
+        }
         Named::new(feeds, name, stored)
     }
 
     fn new(feeds: &Feeds, name: &str, stored: Stored) -> Result<Named, FeedError> {
-        let Stored { definition, progress, acknowledged_at } = stored;
+        let Stored { definition, progress, acknowledged_at, origins, set_aside_after } = stored;
+        let saved = Mutex::new((progress.position.clone(), Instant::now()));
+        let mut ledger = Ledger::new(progress);
+        ledger.set_aside_after(set_aside_after.failures);
         Ok(Named {
             name: name.to_owned(),
             source: Mutex::new(Source::new(feeds, definition.topic, &definition.query)?),
             definition,
             feeds: feeds.clone(),
-            saved: Mutex::new((progress.position.clone(), Instant::now())),
-            state: Mutex::new(State { ledger: Ledger::new(progress), acknowledged_at, ..State::default() }),
+            saved,
+            state: Mutex::new(State { ledger, acknowledged_at, origins, set_aside_after, ..State::default() }),
             changes: watch::Sender::default(),
             opened: Instant::now(),
-            batch_prefix: format!("{:x}-", clock::now().0),
+            batch_prefix: format!("{}.{:x}-", short_id(&feeds.queries.node), clock::now().0),
         })
+    }
+
+    pub(super) fn stored(&self) -> Stored {
+        let state = self.state.lock();
+        Stored {
+            definition: self.definition.clone(),
+            progress: state.ledger.progress.clone(),
+            acknowledged_at: state.acknowledged_at,
+            origins: state.origins.clone(),
+            set_aside_after: state.set_aside_after,
+        }
+    }
+
+    pub(super) fn origins(&self) -> Origins {
+        self.state.lock().origins.clone()
+    }
+
+    pub(super) fn revision(&self) -> u64 {
+        self.state.lock().revision
+    }
+
+    /// Takes in what `member` has under this name. It blocks.
+    pub(super) fn merge(&self, member: String, theirs: &Stored) -> Result<(), FeedError> {
+        let before = self.stored();
+        if !before.can_merge(theirs) {
+            self.state.lock().namesake = Some((member, theirs.origins.clone()));
+            return Ok(());
+        }
+        // A batch that is being read must not be lent after a seek.
+        let is_after_seek = theirs.progress.seeks > before.progress.seeks;
+        let _source = is_after_seek.then(|| self.source.lock());
+        let mut state = self.state.lock();
+        let seeks = theirs.progress.seeks.cmp(&state.ledger.progress.seeks);
+        match seeks {
+            // Seeks are comparable only between copies of one creation.
+            _ if !state.origins.overlap(&theirs.origins) => state.ledger.progress.merge(&theirs.progress),
+            std::cmp::Ordering::Equal => state.ledger.progress.merge(&theirs.progress),
+            std::cmp::Ordering::Greater => state.ledger.reset(theirs.progress.clone()),
+            std::cmp::Ordering::Less => {}
+        }
+        state.origins.merge(&theirs.origins);
+        state.acknowledged_at = state.acknowledged_at.max(theirs.acknowledged_at);
+        state.change_set_aside_after(theirs.set_aside_after);
+        let is_same = (&state.ledger.progress, &state.origins, state.set_aside_after)
+            == (&before.progress, &before.origins, before.set_aside_after);
+        drop(state);
+        if is_same { Ok(()) } else { self.announce_and_save() }
+    }
+
+    pub(super) fn forget_deleted_namesake(&self, deletions: &Deletions) {
+        self.state.lock().namesake.take_if(|(_, origins)| deletions.cover(origins));
+    }
+
+    /// Sets after how many failures an event is set aside; 0 for never. It blocks.
+    pub(super) fn set_aside_after(&self, failures: u32) -> Result<(), FeedError> {
+        let failures = Some(failures).filter(|failures| *failures > 0);
+        let mut state = self.state.lock();
+        let before = state.set_aside_after;
+        if before.failures == failures {
+            return Ok(());
+        }
+        // The last change may come from a clock that is ahead.
+        let changed_at = Some(clock::now()).max(before.changed_at.map(|at| at.plus_millis(1)));
+        state.change_set_aside_after(SetAsideAfter { changed_at, failures });
+        drop(state);
+        self.announce_and_save()
+    }
+
+    /// Durable on return. It blocks.
+    pub(super) fn seek(&self, to: SeekTarget) -> Result<(), FeedError> {
+        let _source = self.source.lock();
+        let time = match to {
+            SeekTarget::Start => Some(Timestamp::MIN),
+            SeekTarget::Time(time) => Some(time),
+            SeekTarget::Present => Some(Timestamp::MAX),
+            SeekTarget::SetAside => None,
+        };
+        let skipped = time.map(|time| self.feeds.position_at(self.definition.topic, time)).transpose()?;
+        let mut state = self.state.lock();
+        let progress = &state.ledger.progress;
+        let moved = skipped.map_or_else(|| progress.without_set_aside(), |skipped| progress.after_seek(skipped));
+        state.ledger.reset(moved);
+        drop(state);
+        self.announce_and_save()
+    }
+
+    fn announce_and_save(&self) -> Result<(), FeedError> {
+        self.changes.send_replace(());
+        self.save()
     }
 
     /// Succeeds if the caller may read and acknowledge.
@@ -151,6 +267,7 @@ impl Named {
     pub(super) fn read(&self, reader: ReaderId, consumer: &Consumer, events_max: usize) -> Result<Found, FeedError> {
         let mut source = self.source.lock();
         let taken = self.state.lock().ledger.taken();
+        let events_max = self.state.lock().ledger.batch_events(events_max);
         let read = source.read(&taken, &|_| true, &*consumer.permission, events_max);
         let problem = read.as_ref().err().map(ToString::to_string).or_else(|| source.problem());
         self.state.lock().problem = problem.map(|problem| (problem, Instant::now()));
@@ -178,8 +295,7 @@ impl Named {
         let events = state.ledger.acknowledge(id, count, self.opened.elapsed())?;
         state.acknowledged_at = Some(clock::now());
         drop(state);
-        self.changes.send_replace(());
-        self.save()?;
+        self.announce_and_save()?;
         Ok(events)
     }
 
@@ -206,7 +322,8 @@ impl Named {
 
     /// Returns the status, with the lag as it was last measured.
     pub(super) fn status(&self) -> Subscription {
-        let State { ledger, acknowledged_at, lag, problem, .. } = &*self.state.lock();
+        let state = self.state.lock();
+        let State { ledger, acknowledged_at, lag, .. } = &*state;
         Subscription {
             name: self.name.clone(),
             query: self.definition.query.clone(),
@@ -220,7 +337,9 @@ impl Named {
             lag_blocks: lag.blocks,
             lag_seconds: lag.seconds,
             gaps: ledger.progress.gaps,
-            problem: problem.clone().filter(|(_, at)| at.elapsed() < PROBLEM_SHOWN).map(|(problem, _)| problem),
+            set_aside_after: state.set_aside_after.failures,
+            set_aside: ledger.progress.set_aside.keys().cloned().collect(),
+            problem: state.problem(),
         }
     }
 
@@ -239,12 +358,10 @@ impl Named {
     fn save(&self) -> Result<(), FeedError> {
         let mut saved = self.saved.lock();
         self.require_present()?;
-        let mut state = self.state.lock();
-        self.feeds.incidents.trim(&mut state.ledger.progress.position);
-        let progress = state.ledger.progress.clone();
-        let stored = Stored { definition: self.definition.clone(), progress, acknowledged_at: state.acknowledged_at };
-        drop(state);
+        self.feeds.incidents.trim(&mut self.state.lock().ledger.progress.position);
+        let stored = self.stored();
         self.feeds.files.save(&key(&self.name), &stored)?;
+        self.state.lock().revision = LAST_REVISION.fetch_add(1, Ordering::Relaxed) + 1;
         *saved = (stored.progress.position, Instant::now());
         Ok(())
     }
