@@ -84,6 +84,17 @@ impl Destination {
         blake3::hash(format!("{} {place}", self.kind()).as_bytes()).into()
     }
 
+    /// Returns the host that it connects to; `None` for a plugin.
+    pub fn host(&self) -> Option<&str> {
+        match self {
+            Destination::Http(endpoint, _)
+            | Destination::Syslog(endpoint, _)
+            | Destination::Relp(endpoint, _)
+            | Destination::Nats { endpoint, .. } => Some(&endpoint.address.host),
+            Destination::Plugin(_) => None,
+        }
+    }
+
     /// Names the target without any secret.
     pub fn shown(&self) -> String {
         match self {

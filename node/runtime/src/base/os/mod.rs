@@ -5,6 +5,7 @@ pub(crate) mod cpu;
 pub(crate) mod disk_usage;
 pub(crate) mod file_modes;
 pub(crate) mod files;
+pub(crate) mod loopback;
 pub(crate) mod memory;
 pub(crate) mod open_files;
 pub(crate) mod program;

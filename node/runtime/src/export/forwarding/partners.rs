@@ -14,6 +14,7 @@ use vigil_subscriptions::{Position, Topic};
 use super::cursor::{Beginning, Cursor};
 use super::{ForwardError, Forwarding, Job};
 use crate::base::calls::{CallError, CallRefusal, Kind};
+use crate::base::os::loopback;
 
 const CALL: Kind = "forwarder/1";
 const ASK_EVERY: Duration = Duration::from_secs(1);
@@ -26,6 +27,29 @@ struct Identity {
     class: Topic,
     filter: String,
     target: [u8; 32],
+}
+
+/// Follows the [`Identity`], except from earlier releases.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+enum Reach {
+    /// The address of the target means the same everywhere.
+    Network,
+    /// It is `localhost`, on the machine with this identity, if that is known.
+    Loopback(Option<[u8; 32]>),
+}
+
+impl Reach {
+    fn of(job: &Job) -> Reach {
+        match job.settings.to.host() {
+            Some(host) if vigil_net::host::is_loopback(host) => Reach::Loopback(loopback::identity().map(|it| it.0)),
+            _ => Reach::Network,
+        }
+    }
+
+    /// Whether equal addresses lead to one system. Sharing a forwarder with any other would give each a part of the events.
+    fn is_same_system(self, other: Reach) -> bool {
+        self == other && self != Reach::Loopback(None)
+    }
 }
 
 /// The reply.
@@ -68,7 +92,9 @@ pub(super) fn serve(forwarding: &Forwarding) {
 }
 
 fn report_for(forwarding: &Forwarding, request: &[u8]) -> Result<Found, CallRefusal> {
-    let wanted: Identity = postcard::from_bytes(request).map_err(|error| CallRefusal::Failed(error.to_string()))?;
+    let (wanted, rest): (Identity, _) =
+        postcard::take_from_bytes(request).map_err(|error| CallRefusal::Failed(error.to_string()))?;
+    let reach: Option<Reach> = postcard::from_bytes(rest).ok();
     if !forwarding.is_configured.load(Ordering::Acquire) {
         return Err(CallRefusal::Busy);
     }
@@ -76,6 +102,7 @@ fn report_for(forwarding: &Forwarding, request: &[u8]) -> Result<Found, CallRefu
     match jobs.iter().find(|job| job.settings.name == wanted.name && job.settings.class == wanted.class) {
         None => Ok(Found::Nothing),
         Some(job) if Identity::of(job) != wanted => Ok(Found::Different),
+        Some(job) if reach.is_some_and(|reach| !reach.is_same_system(Reach::of(job))) => Ok(Found::Nothing),
         Some(job) => job.report.lock().clone().map(Found::Same).ok_or(CallRefusal::Busy),
     }
 }
@@ -154,8 +181,8 @@ impl Partners {
         let others = control.full_members().copied().filter(|member| *member != node.members.me());
         node.wait(join_all(others.map(|member| {
             let calls = node.calls.clone();
-            let identity = Identity::of(&self.job);
-            async move { (member, calls.exchange(member, CALL, &identity, ANSWER_TIME_LIMIT).await) }
+            let request = (Identity::of(&self.job), Reach::of(&self.job));
+            async move { (member, calls.exchange(member, CALL, &request, ANSWER_TIME_LIMIT).await) }
         })))
     }
 
@@ -212,5 +239,17 @@ impl Partners {
         } else {
             Standing::Working
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn localhost_is_one_system_only_on_one_machine() {
+        let [here, there, unknown] = [Some([1; 32]), Some([2; 32]), None].map(Reach::Loopback);
+        assert!(here.is_same_system(here) && Reach::Network.is_same_system(Reach::Network));
+        assert!(!here.is_same_system(there) && !unknown.is_same_system(unknown));
     }
 }
