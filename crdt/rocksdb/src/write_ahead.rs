@@ -26,6 +26,8 @@ struct Damage {
     file: String,
     offset: usize,
     record_type: u8,
+    /// Only zeros follow, and no later file has rows. A power failure leaves that, and so does a disk that loses writes.
+    is_zeroed_end: bool,
 }
 
 impl Damage {
@@ -44,7 +46,8 @@ pub fn write_ahead_damage(dir: &Path) -> Option<String> {
 /// gap.
 pub(crate) fn prepare_recovery(dir: &Path) -> io::Result<Option<String>> {
     let found = find(dir);
-    for Damage { file, offset, .. } in found.iter().filter(|damage| !TYPES.contains(&damage.record_type)) {
+    let misleads = |damage: &&Damage| !TYPES.contains(&damage.record_type) && !damage.is_zeroed_end;
+    for Damage { file, offset, .. } in found.iter().filter(misleads) {
         File::options().write(true).open(dir.join(file))?.write_all_at(&[UNKNOWN_TYPE], (offset + TYPE_AT) as u64)?;
     }
     Ok(found.first().map(|damage| damage.describe(dir)))
@@ -56,16 +59,14 @@ fn find(dir: &Path) -> Vec<Damage> {
     let mut may_be_unfinished = true;
     for file in files::names(dir, ".log").into_iter().rev() {
         let bytes = fs::read(dir.join(&file)).unwrap_or_default();
-        // After a power failure, the newest file with rows may end in zeros, and newer files may be all zeros.
         let written = bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
         for (number, block) in bytes.chunks(BLOCK_BYTES).enumerate().rev() {
             let start = number * BLOCK_BYTES;
-            let damaged =
-                first_damaged(block, may_be_unfinished).filter(|at| !may_be_unfinished || start + at < written);
-            found.extend(damaged.map(|at| Damage {
+            found.extend(first_damaged(block, may_be_unfinished).map(|at| Damage {
                 file: file.clone(),
                 offset: start + at,
                 record_type: block[at + TYPE_AT],
+                is_zeroed_end: may_be_unfinished && start + at >= written,
             }));
         }
         may_be_unfinished &= written <= EMPTY_LOG_BYTES;
@@ -79,11 +80,13 @@ fn first_damaged(block: &[u8], may_be_unfinished: bool) -> Option<usize> {
     let mut at = 0;
     while let Some(&[c0, c1, c2, c3, low, high, record_type]) = block[at..].first_chunk() {
         let end = at + HEADER_BYTES + usize::from(u16::from_le_bytes([low, high]));
+        let expected = u32::from_le_bytes([c0, c1, c2, c3]);
         let Some(covered) = block.get(at + TYPE_AT..end) else {
             let is_unfinished = may_be_unfinished && end <= BLOCK_BYTES && TYPES.contains(&record_type);
-            return (!is_unfinished).then_some(at);
+            let has_wrong_length = is_unfinished && starts_with_record(&block[at + TYPE_AT..], expected);
+            return (!is_unfinished || has_wrong_length).then_some(at);
         };
-        if checksum(covered) != u32::from_le_bytes([c0, c1, c2, c3]) {
+        if checksum(covered) != expected {
             return Some(at);
         }
         at = end;
@@ -91,7 +94,20 @@ fn first_damaged(block: &[u8], may_be_unfinished: bool) -> Option<usize> {
     None
 }
 
+/// Whether some prefix of the bytes has this checksum. The record is then whole, although its length says otherwise.
+fn starts_with_record(bytes: &[u8], expected: u32) -> bool {
+    let mut crc = 0;
+    bytes.iter().any(|byte| {
+        crc = crc32c::crc32c_append(crc, &[*byte]);
+        masked(crc) == expected
+    })
+}
+
 /// RocksDB's masked CRC-32C.
 pub(crate) fn checksum(bytes: &[u8]) -> u32 {
-    crc32c::crc32c(bytes).rotate_right(15).wrapping_add(0xa282_ead8)
+    masked(crc32c::crc32c(bytes))
+}
+
+fn masked(crc: u32) -> u32 {
+    crc.rotate_right(15).wrapping_add(0xa282_ead8)
 }

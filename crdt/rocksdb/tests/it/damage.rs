@@ -156,7 +156,7 @@ fn every_flipped_bit_in_a_record_header_of_an_older_write_ahead_log_is_reported_
 }
 
 #[test]
-fn zeros_at_the_end_of_a_write_ahead_log_are_damage_if_a_newer_one_has_rows() {
+fn zeros_at_the_end_of_a_write_ahead_log_are_reported() {
     let dir = directory();
     let store = open(dir.path());
     let mut author = Author::new(1, 1);
@@ -173,7 +173,8 @@ fn zeros_at_the_end_of_a_write_ahead_log_are_damage_if_a_newer_one_has_rows() {
     // What an interrupted recovery and a power failure leave behind.
     for without_rows in [&newer[..19], &[0; 100]] {
         fs::write(dir.path().join("000099.log"), without_rows).expect("writable");
-        assert_eq!(write_ahead_damage(dir.path()), None);
+        let damage = write_ahead_damage(dir.path()).expect("the disk may as well have lost acknowledged rows");
+        assert!(damage.ends_with(&format!("is damaged at byte {first_end}")), "{damage}");
     }
     fs::write(dir.path().join("000099.log"), newer).expect("writable");
     let store = open(dir.path());
