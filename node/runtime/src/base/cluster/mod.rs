@@ -7,6 +7,7 @@ pub(crate) mod last_contact;
 pub(crate) mod link_status;
 pub(crate) mod members;
 pub(crate) mod not_here;
+mod oldest_missing;
 pub(crate) mod peer_snapshot;
 pub(crate) mod peer_status;
 pub(crate) mod restricted;

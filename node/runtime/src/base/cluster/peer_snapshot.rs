@@ -110,7 +110,12 @@ impl PeerTracker {
 
 fn peer(node: &Node, view: PeerView, before: &PeersSnapshot) -> Peer {
     let last_message = view.last_heard.map(|ms| node.wall_of(ms));
-    let lagging = if view.behind == Lag::default() { Vec::new() } else { lagging(node, &view.peer) };
+    let mut lagging = if view.behind == Lag::default() { Vec::new() } else { lagging(node, &view.peer) };
+    if view.link.is_none() {
+        // The state machine forgets the logs that only this peer has told it of.
+        let earlier = before.peers.get(&view.peer).into_iter().flat_map(|peer| &peer.lagging);
+        lagging.extend(earlier.filter(|log| node.view(log).is_none()));
+    }
     let taken = before.peers.get(&view.peer).map(|peer| peer.taken);
     let taken = PeerProgress::note(taken, node.gossip().blocks(), view.ahead, clock::now());
     let unchanged = before.peers.get(&view.peer).filter(|peer| peer.view.last_heard == view.last_heard);
@@ -121,7 +126,8 @@ fn peer(node: &Node, view: PeerView, before: &PeersSnapshot) -> Peer {
 fn lagging(node: &Node, peer: &NodeId) -> Vec<LogId> {
     let held = |log: &LogId| node.view(log).and_then(|view| view.head).map_or(0, |(seq, _)| seq + 1);
     let heads = node.gossip().heads_of(peer);
-    heads.into_iter().filter(|(log, blocks)| *blocks > held(log)).map(|(log, _)| log).collect()
+    let counts = |log: &LogId| node.view(log).map_or(u64::MAX, |view| view.bound.blocks());
+    heads.into_iter().filter(|(log, blocks)| counts(log).min(*blocks) > held(log)).map(|(log, _)| log).collect()
 }
 
 #[cfg(test)]

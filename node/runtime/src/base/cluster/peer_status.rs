@@ -16,13 +16,14 @@ use vigil_crdt::control::{Member, MemberState};
 use vigil_gossip::{Interest, Lag, Progress};
 use vigil_gossip_libp2p::Transport;
 use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
-use vigil_model::{BlockRef, Class, LogId, NodeId, Timestamp};
+use vigil_model::{Class, LogId, NodeId, Timestamp};
 use vigil_node::Mode;
 use vigil_respond::MemberProblem;
 
 use super::block_rate::BlockRate;
 use super::last_contact::LastContacts;
 use super::link_status::{LinkTracker, PeerLinkState};
+use super::oldest_missing;
 use super::peer_snapshot::{Peer, PeerTracker, PeersSnapshot};
 use crate::base::clock;
 use crate::base::cluster::identity::Identity;
@@ -35,8 +36,6 @@ use crate::base::shared::Shared;
 const CLOCK_OFF_MS: i64 = CLOCK_AHEAD_MAX_MS as i64 + 60_000;
 /// How long after its removal a member is reported.
 const REMOVED_MS: u64 = 3_600_000;
-/// Maximum number of logs checked for the oldest missing block.
-const LAGGING_MAX: usize = 16;
 
 /// The sources of peer status.
 pub(crate) struct PeerRows {
@@ -261,7 +260,7 @@ impl PeerRows {
             behind_exact: behind == Lag::default(),
             ahead_events: Some(self.events(ahead)),
             ahead_blocks: Some(ahead.blocks + ahead.bodies),
-            oldest_missing: self.oldest_missing(peer).map(|at| at.to_string()),
+            oldest_missing: self.oldest_missing(peer, &linked.state).map(|at| at.to_string()),
             version: peer.view.version.clone(),
             eta_s: self.eta(behind),
             faults: peer
@@ -291,17 +290,16 @@ impl PeerRows {
         (blocks as f64 * (stats.records as f64 / stats.blocks as f64).max(1.0)).round() as u64
     }
 
-    /// Returns a lower bound for the seal time of the first missing block, from the locally stored headers.
-    fn oldest_missing(&self, peer: &Peer) -> Option<Timestamp> {
-        let ended = |log: &LogId| {
-            let head = self.store.log_head(log)?;
-            let number = head.number;
-            let gaps = head.missing.iter().flatten().map(|gap| gap.start);
-            let seq = gaps.min().unwrap_or(head.seq);
-            let header = self.store.header(BlockRef { log: number, seq }).ok()??;
-            Some(Timestamp::from_millis(header.header.sealed.millis() as i64))
-        };
-        peer.lagging.iter().take(LAGGING_MAX).filter_map(ended).min()
+    /// Returns a lower bound for the seal time of the first missing block.
+    fn oldest_missing(&self, peer: &Peer, state: &PeerState) -> Option<Timestamp> {
+        let by_headers = oldest_missing::by_headers(&*self.store, &peer.lagging);
+        match state {
+            // Without a bound, clients take the last contact for one.
+            PeerState::Offline if by_headers.is_none() => {
+                oldest_missing::by_admissions(&self.members.snapshot(), &peer.lagging)
+            }
+            _ => by_headers,
+        }
     }
 
     /// Whether a member is connected and has sent something lately.
@@ -465,7 +463,7 @@ impl PeerRows {
         Missing {
             node: self.members.name(node),
             behind_events,
-            oldest_missing: peer.and_then(|peer| self.oldest_missing(peer)).map(|at| at.to_string()),
+            oldest_missing: peer.and_then(|peer| self.oldest_missing(peer, &state)).map(|at| at.to_string()),
             last_heard: self.last_heard(node, peer).map(|at| at.to_string()),
             reason,
             kind: if state == PeerState::Offline { MissingKind::Offline } else { MissingKind::Other },
