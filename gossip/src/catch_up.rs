@@ -15,7 +15,7 @@ use crate::logs::Held;
 use crate::machine::Gossip;
 use crate::message::Message;
 use crate::peer::{Holding, LinkState, Peer};
-use crate::types::{Fault, GossipEffect};
+use crate::types::{Bound, Fault, GossipEffect};
 
 /// Number of marks kept per link. There is about one a second, and older ones no longer make an answer complete.
 pub(crate) const MARKS_MAX: usize = 8;
@@ -191,6 +191,9 @@ impl Gossip {
         mark.wanted.iter().all(|(log, blocks)| {
             let Some(number) = self.logs.number(log) else { return *blocks == 0 };
             let held = self.logs.get(number);
+            if peer.holding(number).is_some_and(|holding| may_extend(holding, held)) {
+                return false;
+            }
             let blocks = held.bound.blocks().min(*blocks);
             let needed = classes.common(self.fetches(&log.node)).common(peer.follows(&log.node));
             let lacks = |class| {
@@ -212,6 +215,12 @@ impl Gossip {
         let sources = self.peers.values().filter(|peer| peer.up().is_some() && peer.follows(&log.node).has(class));
         sources.filter_map(|peer| peer.holding(number)).any(|holding| !holding.has(class, &missing).is_empty())
     }
+}
+
+/// Whether a peer counts more blocks of an ended log than this node does. It has yet to learn of the removal, or its
+/// statement that makes those blocks count is on its way.
+fn may_extend(holding: &Holding, held: &Held) -> bool {
+    matches!(held.bound, Bound::Ended(end) if holding.listed > end)
 }
 
 /// Whether a body below `blocks` is missing here that the peer has, or that it wrote and should still have. The latter

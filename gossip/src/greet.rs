@@ -51,6 +51,7 @@ impl Gossip {
             holding.sure = false;
             holding.named = false;
             holding.given = 0;
+            holding.listed = 0;
         }
         self.links.insert(link, node);
     }

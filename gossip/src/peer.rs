@@ -23,6 +23,8 @@ pub(crate) const DOUBTS_MAX: usize = 64;
 pub(crate) struct Holding {
     /// Number of blocks.
     pub blocks: u64,
+    /// Number of blocks in its last frontier entry on this link. Unlike `blocks`, no relayed announcement raises it.
+    pub listed: u64,
     /// Whether the peer's state of this log is known on this link.
     pub known: bool,
     /// Whether the peer reported it explicitly, for this log or for all closed logs of the node. False if it is only

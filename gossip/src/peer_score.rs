@@ -67,7 +67,10 @@ impl Gossip {
         let Some(node) = self.links.get(&link).copied() else { return };
         let number = at.and_then(|(log, _)| self.logs.number(&log));
         let peer = self.peers.get_mut(&node).expect("a link has its peer");
-        peer.peer_score.add(fault, now);
+        // Only the node can tell later whether an erasure explains them.
+        if fault != Fault::Holes {
+            peer.peer_score.add(fault, now);
+        }
         if let Some((log, seq)) = at {
             let holding = match number {
                 Some(number) => Some(peer.holding_mut(number)),

@@ -138,6 +138,7 @@ impl Gossip {
         let grew = entry.state.blocks() > holding.blocks || gaps != holding.gaps;
         *holding = Holding {
             blocks: entry.state.blocks(),
+            listed: entry.state.blocks(),
             known: true,
             sure: true,
             given: holding.given,
@@ -211,6 +212,7 @@ impl Gossip {
         if equal {
             // A node that lacks a body of a closed log does not include that log in the summary entry.
             holding.blocks = blocks;
+            holding.listed = blocks;
             holding.gaps = None;
             holding.sure = true;
             self.want(node, &log);
@@ -231,6 +233,7 @@ impl Gossip {
         peer.holdings.iter_mut().for_each(|holding| {
             holding.known = false;
             holding.sure = false;
+            holding.listed = 0;
         });
         let link_state = peer.link_state.as_mut().expect("the message came on it");
         link_state.claims.clear();

@@ -127,7 +127,7 @@ pub enum Fault {
     /// The data cannot be decoded.
     Malformed,
     /// A body lacks records that this node does not know to be erased, most likely because the erasure has not arrived
-    /// yet. Does not affect the peer score; the body is requested again later.
+    /// yet. It is not counted against the peer, and the body is requested again later.
     Holes,
 }
 

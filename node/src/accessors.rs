@@ -68,7 +68,7 @@ impl Node {
     /// every record.
     pub fn pending_ops(&self) -> Vec<Op> {
         let me = self.log().node;
-        let mut ops = if self.own_records_count() { self.control.restate(&me) } else { Vec::new() };
+        let mut ops = self.unstated();
         if self.may_write() {
             let is_known = |log: &LogId, seq: u64| self.control.is_forked(log, seq);
             ops.extend(self.forks.unrecorded_proofs(is_known).filter(|op| self.control.admissible(&me, op).is_ok()));
@@ -125,7 +125,9 @@ impl Node {
     /// Returns the replication status of every peer that was connected since the start. Scans every log, so do not call
     /// it for every input.
     pub fn peers(&self) -> Vec<PeerView> {
-        self.gossip.status(self.clock.elapsed().millis())
+        let mut peers = self.gossip.status(self.clock.elapsed().millis());
+        self.add_unexplained_holes(&mut peers);
+        peers
     }
 
     /// Converts a time of the replication state machine ([`PeerView::last_heard`]) to wall clock time.

@@ -44,6 +44,10 @@ impl Node {
         self.on_receipts_written(place, &written.control);
         let cluster = self.holdings.cluster(&place.log);
         let news = self.learn(place.log, place.seq, cluster, written.control);
+        // The block may have been with the writer when its author's removal arrived.
+        if self.unstated_blocks(&place.log).is_some() {
+            self.restating.changed(self.clock.elapsed());
+        }
         let newest_bytes = u32::try_from(place.bytes).unwrap_or(u32::MAX);
         self.show(place.log, newest_bytes, place.from);
         if let Some(log) = closed {
@@ -87,20 +91,26 @@ impl Node {
         if erasures_changed || holds_changed {
             self.learn_erasures(has_same_rights);
             self.adjust_quota();
+            self.holes.forget_explained(&self.control);
         }
         if !has_same_rights {
             self.apply_control();
-            let logs: Vec<LogId> = self.holdings.logs().copied().collect();
-            for log in logs {
-                if self.holdings.set_bound(log, self.bound(&log)) {
-                    self.show(log, 0, None);
-                }
-            }
+            self.renew_bounds();
         }
         self.restating.changed(self.clock.elapsed());
         effects.push(Effect::Control);
         if let Some(why) = self.removal() {
             self.fence(&why, effects);
+        }
+    }
+
+    /// Reports the logs whose ends have moved to the replication state machine.
+    fn renew_bounds(&mut self) {
+        let logs: Vec<LogId> = self.holdings.logs().copied().collect();
+        for log in logs {
+            if self.holdings.set_bound(log, self.bound(&log)) {
+                self.show(log, 0, None);
+            }
         }
     }
 
@@ -128,14 +138,24 @@ impl Node {
         }
     }
 
-    /// Restates denials that others might miss; see [`vigil_crdt::control::Control::restate`]. Skipped if this node's
-    /// own log is frozen, since its records would not count.
+    /// Returns the denials that others might miss ([`vigil_crdt::control::Control::restate`]), and the statements of
+    /// late blocks. Empty if this node's own log is frozen, since its records would not count.
+    pub(crate) fn unstated(&self) -> Vec<Op> {
+        if !self.own_records_count() {
+            return Vec::new();
+        }
+        let mut ops = self.control.restate(&self.log().node);
+        ops.extend(self.statements_of_late_blocks());
+        ops
+    }
+
+    /// Writes what is [unstated](Node::unstated), when that is due.
     pub(crate) fn restate(&mut self, effects: &mut Effects) {
         let now = self.clock.elapsed();
         if self.restating_due_at().is_none_or(|due| due > now) {
             return;
         }
-        let wanted = if self.own_records_count() { self.control.restate(&self.log().node) } else { Vec::new() };
+        let wanted = self.unstated();
         for op in self.restating.choose(wanted, now) {
             effects.push(Effect::Author(Box::new(op)));
         }
@@ -164,7 +184,8 @@ impl Node {
 
     /// Returns how far a log counts: the lower of its author's removal and its lowest fork.
     pub(crate) fn bound(&self, log: &LogId) -> Bound {
-        let ended = self.control.bound(log).map(Bound::Ended);
+        // Peers go on hearing of late blocks until they are stated, so that none takes itself to be complete too soon.
+        let ended = self.unstated_blocks(log).or_else(|| self.control.bound(log)).map(Bound::Ended);
         let frozen = self.control.fork(log).map(|fork| Bound::Frozen(fork.seq()));
         ended.into_iter().chain(frozen).min_by_key(|bound| bound.blocks()).unwrap_or_default()
     }
@@ -205,6 +226,7 @@ impl Node {
             return;
         }
         match &mut event {
+            Event::Connected { peer, .. } => drop(self.removal_reporters.remove(peer)),
             Event::Disconnected { link } => self.inbox.disconnected(*link),
             Event::PullEnded { link, pull, next, .. } => {
                 let (taken, overflowing) = self.inbox.pull_ended(*pull, *next);
@@ -313,6 +335,8 @@ impl Node {
             self.fenced = Some(why.to_owned());
             self.report_fenced(effects);
             self.refuse_open(effects);
+            // It can no longer state its late blocks.
+            self.renew_bounds();
         }
     }
 

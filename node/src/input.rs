@@ -9,7 +9,7 @@ use vigil_crdt::{IdempotencyKey, IdempotencyRow};
 use vigil_crdt::{LogHead, Retired};
 use vigil_gossip::{Fault, Link, PullId};
 use vigil_model::ranges::Ranges;
-use vigil_model::{BodyDigest, Class, ClassSet, Hash, LogId, NodeId, RequestId, SignedHeader, Timestamp};
+use vigil_model::{BodyDigest, Class, ClassSet, EventId, Hash, LogId, NodeId, RequestId, SignedHeader, Timestamp};
 
 /// Identifies a submission between shell and state machine. The shell assigns them sequentially.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -103,6 +103,8 @@ pub struct Checked {
     /// The bodies that can be stored. The other bodies of a block lack records that are not known to be erased, and
     /// stay missing until they are received again. A backfill is stored only if all its bodies can be.
     pub brought: ClassSet,
+    /// For each of the other bodies, the first such record.
+    pub holes: Vec<EventId>,
 }
 
 /// The limit on disk space that keeps the node from writing. The message gives the remedy.
@@ -187,6 +189,8 @@ pub enum Input {
     },
     /// Accept no events for a few seconds, because this node is about to leave its cluster.
     Pause,
+    /// This peer ended or refused a link because this node was removed.
+    RemovalReported { by: NodeId },
     /// Whether so little of the disk is free that not even the reserved space may be used.
     DiskExhausted(bool),
     /// The reply to [`crate::Effect::CheckSpace`].

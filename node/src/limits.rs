@@ -17,6 +17,9 @@ pub const DAMAGED_BODIES_MAX: usize = 4_096;
 /// Suspected fork headers awaiting comparison, and forks being reported. Frontier comparison eventually finds any
 /// others.
 pub const SUSPECTS_MAX: usize = 64;
+/// Holes that are remembered for each peer until an erasure explains them. Further ones are found when their bodies are
+/// requested again.
+pub const UNEXPLAINED_HOLES_MAX: usize = 256;
 /// Sustained rate of partly filled blocks per second for the whole cluster. Bounds the headers that every node receives
 /// under light load.
 pub const PART_FILLED_PER_SECOND_MAX: u32 = 100;

@@ -17,6 +17,7 @@ use crate::erasing::Erasing;
 use crate::forks::Forks;
 use crate::frontier::Frontier;
 use crate::holdings::Holdings;
+use crate::holes::UnexplainedHoles;
 use crate::idempotency::Keys;
 use crate::inbox::{Capacity, Inbox};
 use crate::index_lag::IndexLag;
@@ -53,6 +54,8 @@ pub struct Node {
     /// The log that another process with our key writes, as reported by a peer.
     pub(crate) reported_clone_log: Option<LogId>,
     pub(crate) fence_reported: bool,
+    /// The members that say that this node was removed.
+    pub(crate) removal_reporters: BTreeSet<NodeId>,
     pub(crate) pause: Pause,
     pub(crate) space: Space,
     pub(crate) dropping: Dropping,
@@ -70,6 +73,7 @@ pub struct Node {
     pub(crate) ledger: Ledger,
     pub(crate) lag: IndexLag,
     pub(crate) inbox: Inbox,
+    pub(crate) holes: UnexplainedHoles,
     /// Whether the replication state machine was told to pull only what is essential.
     pub(crate) data_paused: bool,
     pub(crate) missed: Option<Missed>,
@@ -148,6 +152,7 @@ impl Node {
             fenced: None,
             reported_clone_log: None,
             fence_reported: false,
+            removal_reporters: BTreeSet::new(),
             pause: Pause::default(),
             space: Space::new(config.disk_budget(), config.reserve_bytes),
             dropping: Dropping::recover(config.disk_budget(), identity.log, durable),
@@ -165,6 +170,7 @@ impl Node {
             ledger: Ledger::default(),
             lag: IndexLag::default(),
             inbox: Inbox::default(),
+            holes: UnexplainedHoles::default(),
             data_paused: false,
             missed: None,
             holdings: Holdings::recover(durable),
@@ -218,6 +224,7 @@ impl Node {
             Input::Purged { outcome } => self.purged(outcome),
             Input::Undone { request, left } => self.erasure_undone(request, left),
             Input::Pause => self.pause_ingest(),
+            Input::RemovalReported { by } => self.removal_reported(by),
             Input::Wake => {}
             Input::Stop => self.phase.stop(),
         }

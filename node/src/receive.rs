@@ -241,6 +241,7 @@ impl Node {
     pub(crate) fn checked(&mut self, ticket: Ticket, outcome: Result<Checked, Fault>, effects: &mut Effects) {
         match outcome {
             Ok(checked) => {
+                self.note_holes(ticket, &checked.holes);
                 if let Some(fork) = self.unvouched_fork(ticket, &checked) {
                     self.forks.refused.insert(checked.header.header.log.node, fork);
                     self.turn_down(ticket, OfferOutcome::Fault(Fault::Member), effects);

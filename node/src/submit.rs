@@ -45,6 +45,12 @@ impl Node {
             Some(refusal) => return Err(refusal),
             None => {}
         }
+        // Audit events go on, so that an operator can still sign in and export.
+        if let Some(refusal) = self.refusal_after_removal()
+            && !is_essential(ClassSet::one(submission.class))
+        {
+            return Err(refusal);
+        }
         self.admit_by_queues(submission)?;
         submission.idempotent.as_ref().map_or(Ok(()), |request| self.keys.check(request))
     }

@@ -17,6 +17,8 @@ mod fleet;
 mod full;
 mod idle;
 mod join;
+mod late_blocks;
+mod lost_end;
 mod merging;
 mod ninety_days;
 mod partition;

@@ -92,6 +92,8 @@ pub enum Departure {
     Drained,
     /// It goes at once.
     Now,
+    /// It goes at once, and its events that only other members have received do not count. Only for a removal.
+    Stolen,
 }
 
 /// What became of the events of a member that was removed or has left.

@@ -99,11 +99,16 @@ pub(super) fn routes(api: &mut Routes) {
              while that makes progress; otherwise it fails with 409 `not_drained` and changes nothing. A member that \
              is not connected is removed without that. Besides the peer's status, the response has `drained`, \
              `lost_events` (those known) and a `warning` that says what is or may be lost, and names the member's \
-             changes that the removal voids. During the handover the member refuses changes with 503 `departing`.",
+             changes that the removal voids. During the handover the member refuses changes with 503 `departing`. \
+             Events that another full member had received before it learned of the removal are kept, unless the key \
+             is `stolen`.",
         );
         op.path("peer").about("Name or key prefix of the peer");
         op.query("reason").about("Free-text reason");
-        op.query("now").boolean().default(false).about("Do not wait for the member's events, as for a stolen node");
+        op.query("now").boolean().default(false).about("Do not wait for the member's events");
+        op.query("stolen").boolean().default(false).about(
+            "Like `now`, and hide on every member the events that the removing node lacks. Also for a removed member",
+        );
         op.response(200).json::<Removed>().about("The removed member, and what became of its events").example(
             json_text!({
                 "node": "aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypq", "name": "site-c", "state": "removed",
@@ -228,8 +233,11 @@ async fn assign_role(
 async fn remove(State(app): State<Arc<App>>, Path(peer): Path<String>, request: Request) -> Result<Response, Failure> {
     let mut params = Params::of_uri(request.uri());
     let reason = params.take("reason")?.unwrap_or_default();
-    let departure = departure(&mut params)?;
-    params.finish(&["reason", "now"])?;
+    let mut departure = departure(&mut params)?;
+    if params.read::<bool>("stolen")? == Some(true) {
+        departure = Departure::Stolen;
+    }
+    params.finish(&["reason", "now", "stolen"])?;
     Credentials::of(&*app.backend).refuse(&reason)?;
     let reason = mask_secrets(&reason).into_owned();
     let act = AuditedAction::of("peer.remove", &request).with("peer.name", &peer).with("peer.reason", &reason);

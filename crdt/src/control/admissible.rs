@@ -36,6 +36,9 @@ impl Control {
             }
             Op::Remove { node, .. } if self.leaves_only_restricted(node) => Err(ControlError::LastFullMember),
             Op::Remove { node, .. } | Op::Void { node, .. } | Op::SetRole { node, .. } => self.still_member(node),
+            Op::Stored { node, .. } | Op::Stolen { node } => {
+                self.member(node).map(drop).ok_or(ControlError::Unknown(*node))
+            }
             Op::Rename { node, name } => {
                 self.still_member(node)?;
                 self.name_free(name, node)

@@ -13,6 +13,7 @@ use super::cold_storage::ColdObjects;
 use super::coverage::Coverages;
 use super::fold::{Control, Key, StoredRecord};
 use super::hold::Holds;
+use super::late_blocks::LateBlocks;
 use super::placement::PlacementRules;
 use super::resolve::counts;
 use super::retention::Retired;
@@ -26,6 +27,7 @@ use super::{Documents, Erasures, Op};
 pub(super) struct Evidence {
     pub erasures: Erasures,
     pub holds: Holds,
+    pub late_blocks: LateBlocks,
     pub retired: Retired,
     pub storage_policies: StoragePolicies,
     pub placement_rules: PlacementRules,
@@ -56,6 +58,7 @@ impl Evidence {
         match &*record.op {
             Op::Erase { .. } | Op::Erased { .. } => self.erasures.add(key, record),
             Op::Hold { .. } | Op::Release { .. } => self.holds.add(key, record),
+            Op::Stored { .. } | Op::Stolen { .. } => self.late_blocks.add(key, record),
             Op::Retire { .. } | Op::Expire { .. } => self.retired.add(record),
             Op::Storage { .. } => self.storage_policies.add(key, record),
             Op::Place { .. } => self.placement_rules.add(key, record),

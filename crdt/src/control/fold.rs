@@ -313,7 +313,8 @@ impl Control {
     /// Cheaply checks that rights and log ends equal those of `other`. May return false even if they do.
     pub fn has_rights_of(&self, other: &Control) -> bool {
         let has_same_rights = std::ptr::eq(self.rights(), other.rights());
-        has_same_rights && Arc::ptr_eq(&self.forks, &other.forks)
+        let has_same_forks = Arc::ptr_eq(&self.forks, &other.forks);
+        has_same_rights && has_same_forks && self.evidence().late_blocks == other.evidence().late_blocks
     }
 
     /// Returns all current and former members, by key.
@@ -343,13 +344,14 @@ impl Control {
     }
 
     /// Returns how many blocks of a log count: `None` if unbounded, `Some(0)` if its author is unknown. Forks are
-    /// handled separately: see [`Control::fork`].
+    /// handled separately: see [`Control::fork`]. The end of a removed member's log moves with its late blocks.
     pub fn bound(&self, log: &LogId) -> Option<u64> {
         if !self.rights().members.contains_key(&log.node) {
             return Some(0);
         }
         let adopted = self.adopted(log).map(|adopted| adopted.seq.saturating_add(1));
-        let ended = self.rights().removals.get(&log.node).map(|removal| position(&removal.positions, log));
+        let removal = self.rights().removals.get(&log.node);
+        let ended = removal.map(|removal| position(&removal.positions, log).max(self.kept_blocks(log)));
         adopted.into_iter().chain(ended).min()
     }
 
@@ -419,7 +421,12 @@ fn is_configuration(op: &Op) -> bool {
     is_access(op)
         || matches!(
             op,
-            Op::Change { .. } | Op::Activate { .. } | Op::Hold { .. } | Op::Release { .. } | Op::Place { .. }
+            Op::Change { .. }
+                | Op::Activate { .. }
+                | Op::Hold { .. }
+                | Op::Release { .. }
+                | Op::Place { .. }
+                | Op::Stolen { .. }
         )
 }
 

@@ -29,6 +29,7 @@ mod erasure;
 mod evidence;
 mod fold;
 mod hold;
+mod late_blocks;
 mod load;
 mod past;
 mod placement;

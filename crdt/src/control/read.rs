@@ -82,6 +82,8 @@ fn read_op(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
         kind::SET_ROLE => read_role(fields)?,
         kind::REMOVE => read_remove(fields)?,
         kind::VOID => Op::Void { node: fields.node()?, positions: read_positions(fields)? },
+        kind::STORED => Op::Stored { node: fields.node()?, positions: read_positions(fields)? },
+        kind::STOLEN => Op::Stolen { node: fields.node()? },
         kind::RENAME => Op::Rename { node: fields.node()?, name: fields.name()? },
         kind::ADDRESSES => Op::Addresses { addresses: fields.texts("control.addresses")? },
         kind::CREATE_TOKEN => read_token(fields)?,

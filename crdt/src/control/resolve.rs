@@ -13,7 +13,8 @@
 //! admission keeps the node out. The founder's admissions from before its own removal stay.
 //!
 //! A member that is drained before its removal keeps the events that it handed over, but not the control records among
-//! them: a `Void` record ends those earlier.
+//! them: a `Void` record ends those earlier. The same holds for the blocks that other members had stored beyond the
+//! removal ([`super::late_blocks`]).
 //!
 //! A removal stays valid when its author is removed, even concurrently. Otherwise an ally of a removed member could
 //! restore it by removing the remover. The cost is that a former member can remove others on any node that does not

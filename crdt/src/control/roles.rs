@@ -89,7 +89,7 @@ impl Op {
     /// its own logs. Each makes other members drop or disregard its events, and so would let an intruder hide a trail.
     pub(super) fn is_open_to_restricted(&self, author: &NodeId) -> bool {
         match self {
-            Op::Addresses { .. } | Op::Storage { .. } | Op::Erased { .. } => true,
+            Op::Addresses { .. } | Op::Storage { .. } | Op::Stored { .. } | Op::Erased { .. } => true,
             // Its two signatures prove it, whoever reports it.
             Op::Fork { .. } => true,
             Op::Checkpoint { positions } => positions.iter().all(|(log, ..)| log.node == *author),

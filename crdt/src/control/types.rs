@@ -154,6 +154,18 @@ pub enum Op {
         /// Log and number of blocks whose control records count. Those of unlisted logs do not count at all.
         positions: Vec<(LogId, u64)>,
     },
+    /// States that the author had stored blocks of a removed member beyond the positions of its removal.
+    Stored {
+        /// The removed member's key.
+        node: NodeId,
+        /// Log and number of blocks that the author holds.
+        positions: Vec<(LogId, u64)>,
+    },
+    /// Marks a member's key as stolen. Once it is removed, nothing beyond the positions of the removal counts.
+    Stolen {
+        /// The member's key.
+        node: NodeId,
+    },
     /// Renames a member.
     Rename {
         /// The member's key.

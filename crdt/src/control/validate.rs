@@ -41,7 +41,8 @@ pub(super) fn check_op(op: &Op) -> Result<(), ControlError> {
             at_most("bytes of reason", reason.len(), CONTROL_REASON_BYTES_MAX)?;
             check_ends(node, positions)
         }
-        Op::Void { node, positions } => check_ends(node, positions),
+        Op::Void { node, positions } | Op::Stored { node, positions } => check_ends(node, positions),
+        Op::Stolen { .. } => Ok(()),
         Op::SetRole { node, version, role, positions } => {
             check_role(*version, role)?;
             check_ends(node, positions)

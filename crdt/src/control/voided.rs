@@ -34,6 +34,7 @@ impl Op {
         matches!(
             self,
             Op::Addresses { .. }
+                | Op::Stored { .. }
                 | Op::Erased { .. }
                 | Op::Checkpoint { .. }
                 | Op::Witness { .. }

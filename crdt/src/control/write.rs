@@ -13,6 +13,9 @@
 //!   `control.node`, `control.reason`, `control.positions`
 //! - `member.void`: once it is removed, its control records count only up to these positions. Fields: `control.node`,
 //!   `control.positions`
+//! - `member.stored`: the author holds this many blocks of the removed member's logs. Fields: `control.node`,
+//!   `control.positions`
+//! - `member.stolen`: once it is removed, no `member.stored` makes its blocks count. Fields: `control.node`
 //! - `member.rename`: renames it. Fields: `control.node`, `control.name`
 //! - `member.addresses`: the author's addresses. Fields: `control.addresses` (list of text)
 //! - `token.create`: creates a token. Fields: `control.token`, `control.hash`, `control.name`, `control.role`
@@ -126,6 +129,8 @@ pub(super) mod kind {
     pub(in crate::control) const SET_ROLE: &str = "member.role";
     pub(in crate::control) const REMOVE: &str = "member.remove";
     pub(in crate::control) const VOID: &str = "member.void";
+    pub(in crate::control) const STORED: &str = "member.stored";
+    pub(in crate::control) const STOLEN: &str = "member.stolen";
     pub(in crate::control) const RENAME: &str = "member.rename";
     pub(in crate::control) const ADDRESSES: &str = "member.addresses";
     pub(in crate::control) const CREATE_TOKEN: &str = "token.create";
@@ -180,6 +185,15 @@ fn push_op(fields: &mut RecordBuilder, op: &Op) {
             fields.push("control.kind", Value::Str(kind::VOID));
             fields.push("control.node", Value::Str(&node.to_string()));
             fields.push("control.positions", Value::Bytes(&pack_positions(positions)));
+        }
+        Op::Stored { node, positions } => {
+            fields.push("control.kind", Value::Str(kind::STORED));
+            fields.push("control.node", Value::Str(&node.to_string()));
+            fields.push("control.positions", Value::Bytes(&pack_positions(positions)));
+        }
+        Op::Stolen { node } => {
+            fields.push("control.kind", Value::Str(kind::STOLEN));
+            fields.push("control.node", Value::Str(&node.to_string()));
         }
         Op::Rename { node, name } => {
             fields.push("control.kind", Value::Str(kind::RENAME));
@@ -266,6 +280,8 @@ pub(super) fn message(op: &Op) -> String {
         Op::Remove { node, reason, .. } if reason.is_empty() => format!("{node} is removed"),
         Op::Remove { node, reason, .. } => format!("{node} is removed: {reason}"),
         Op::Void { node, .. } => format!("what {node} decided during its removal is void"),
+        Op::Stored { node, .. } => format!("blocks of {node} are stored here that its remover lacked"),
+        Op::Stolen { node } => format!("the key of {node} is stolen"),
         Op::Rename { node, name } => format!("{node} is called {name}"),
         Op::Addresses { addresses } => format!("reached at {}", addresses.join(", ")),
         Op::CreateToken { id, name, role, .. } => format!("token {name} ({id}) is made: {}", role.name()),

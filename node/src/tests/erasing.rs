@@ -143,7 +143,7 @@ impl ErasureFixture {
         let header: Box<SignedHeader> = Box::new(self.peer.blocks[seq].0.clone());
         let effects = self.feed(Input::Checked {
             ticket,
-            outcome: Ok(Checked { header, control: Vec::new(), brought: ClassSet::ALL }),
+            outcome: Ok(Checked { header, control: Vec::new(), brought: ClassSet::ALL, holes: Vec::new() }),
         });
         effects.iter().any(|effect| matches!(effect, Effect::Store { .. }))
     }

@@ -13,6 +13,7 @@ mod keyed;
 mod members;
 mod peers;
 mod received;
+mod removal;
 mod retiring;
 mod room;
 mod script;

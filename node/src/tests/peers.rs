@@ -272,10 +272,11 @@ impl Stage {
         let (name, seq) = &self.tickets[&ticket];
         let (header, control) = self.authors[name].blocks[*seq].clone();
         let outcome = match words.get(2) {
-            None => Ok(Checked { header: Box::new(header), control, brought: ClassSet::ALL }),
+            None => Ok(Checked { header: Box::new(header), control, brought: ClassSet::ALL, holes: Vec::new() }),
             Some(&"without") => {
                 let lacks = words[3].parse().expect("a class");
-                Ok(Checked { header: Box::new(header), control, brought: ClassSet::ALL.without(ClassSet::one(lacks)) })
+                let brought = ClassSet::ALL.without(ClassSet::one(lacks));
+                Ok(Checked { header: Box::new(header), control, brought, holes: Vec::new() })
             }
             Some(&"signature") => Err(Fault::Signature),
             Some(&"root") => Err(Fault::Root),
@@ -339,6 +340,7 @@ impl Stage {
             }
             "damaged" => Input::Damaged { log: log(1), seq: number(2), class: words[3].parse().expect("a class") },
             "indexed" => Input::Indexed { local_seq: 0, lag_bytes: number(1) },
+            "reported" => Input::RemovalReported { by: log(1).node },
             "wake" => Input::Wake,
             "stop" => Input::Stop,
             other => panic!("no such command: {other}"),

@@ -62,6 +62,10 @@ impl Stage {
             Effect::Control => "control changed".to_owned(),
             Effect::Author(op) => match &**op {
                 Op::Remove { .. } => "author a removal".to_owned(),
+                Op::Stored { positions, .. } => {
+                    let stored = positions.iter().map(|(log, blocks)| format!(" {} {blocks}", self.name(log)));
+                    format!("author stored blocks:{}", stored.collect::<String>())
+                }
                 Op::Fork { lower, .. } => {
                     format!("author fork of {}/{}", self.name(&lower.header.log), lower.header.seq)
                 }

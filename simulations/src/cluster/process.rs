@@ -214,7 +214,7 @@ impl Process {
         let found = wire::check(&self.store, incoming, (&erasures, self.node.control()), signatures, mutant);
         Some(found.map(|(header, bodies, control)| {
             let brought = bodies.iter().map(|(class, _)| *class).collect();
-            let checked = Checked { header: Box::new(header.clone()), control, brought };
+            let checked = Checked { header: Box::new(header.clone()), control, brought, holes: Vec::new() };
             self.offers.remove(&offer);
             self.ready.insert(ticket, Ready { header, bodies });
             checked

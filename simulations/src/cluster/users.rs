@@ -255,6 +255,8 @@ pub(crate) fn name_op(op: &Op) -> String {
         Op::SetRole { node, role, .. } => format!("make {node} {}", role.name()),
         Op::Remove { node, .. } => format!("remove {node}"),
         Op::Void { node, .. } => format!("void the last records of {node}"),
+        Op::Stored { node, .. } => format!("state late blocks of {node}"),
+        Op::Stolen { node } => format!("mark the key of {node} as stolen"),
         Op::Rename { name, .. } => format!("rename to {name}"),
         Op::Addresses { .. } => "addresses".to_owned(),
         Op::CreateToken { name, .. } => format!("create token {name}"),

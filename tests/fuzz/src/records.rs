@@ -49,6 +49,8 @@ fn sample_operations() -> Vec<Op> {
         Op::Admit { node: other.node, name: text(), profile: Profile::Edge, adopted: Vec::new(), restricted: false },
         Op::Remove { node: other.node, positions: vec![(other, 300)], reason: text() },
         Op::Void { node: other.node, positions: vec![(other, 2)] },
+        Op::Stored { node: other.node, positions: vec![(other, 400)] },
+        Op::Stolen { node: other.node },
         Op::Rename { node: log.node, name: text() },
         Op::Addresses { addresses: vec!["192.0.2.1:7701".to_owned()] },
         Op::CreateToken {

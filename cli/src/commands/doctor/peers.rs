@@ -76,8 +76,7 @@ fn fence(cluster: &ClusterStatus) -> Option<Finding> {
 
 fn forks(cluster: &ClusterStatus) -> Option<Finding> {
     let names: Vec<&str> = cluster.forks.iter().map(|fork| fork.author.as_str()).collect();
-    let fix =
-        "find out who has that node's key: `vigil cluster` names both blocks; `vigil peers remove` removes the node";
+    let fix = "find out who has that node's key: `vigil cluster` names both blocks; `vigil peers remove --stolen` removes the node";
     (!names.is_empty()).then(|| Finding::failed("forks", format!("{} signed two histories", names.join(", ")), fix))
 }
 
@@ -110,6 +109,12 @@ fn of_peer(peer: &PeerStatus) -> Option<Finding> {
             Some(Finding::warning("peers", detail, "start it, or see whether its UDP port is reachable"))
         }
         PeerState::Pending => Some(Finding::warning("peers", detail, "`vigil peers approve` or `vigil peers reject`")),
+        // An honest peer causes this too, if it carried out an erasure that was void afterwards.
+        _ if peer.faults.len() == 1 && peer.faults.contains_key("holes") => Some(Finding::warning(
+            "peers",
+            format!("{detail}; it sent events as erased that no valid erasure names, and they were refused"),
+            "if a removed or restricted member had requested that erasure, it is void; otherwise do not trust this peer",
+        )),
         _ if !peer.faults.is_empty() => {
             let kinds: Vec<&str> = peer.faults.keys().map(String::as_str).collect();
             Some(Finding::warning("peers", format!("{detail}; it broke the protocol: {}", kinds.join(", ")), explain))

@@ -8,7 +8,7 @@ mod show;
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use vigil_backend::{PeerState, PeerStatus};
+use vigil_backend::{Departure, PeerState, PeerStatus};
 use vigil_client::{Client, Exit, Failure, read_list, segment};
 
 use crate::Context;
@@ -73,9 +73,12 @@ enum PeersCommand {
         /// Reason, stored in the removal record
         #[arg(short = 'm', long, default_value = "", hide_default_value = true, value_name = "TEXT")]
         reason: String,
-        /// Remove it at once, as for a stolen node. Events that it has not sent yet are lost
+        /// Remove it at once. Events that it has sent to no member are lost
         #[arg(long)]
         now: bool,
+        /// Like --now, and hide on every member its events that the removing node lacks. Also for a removed member
+        #[arg(long)]
+        stolen: bool,
         /// Do not ask for confirmation
         #[arg(short, long)]
         yes: bool,
@@ -93,7 +96,14 @@ pub(crate) fn run(context: &Context, args: PeersArgs) -> Result<Exit, Failure> {
         PeersCommand::Reject { peer } => reject(context, &client, &peer),
         PeersCommand::Rename { peer, name } => rename(context, &client, &peer, &name),
         PeersCommand::Role(args) => role::run(context, &client, args),
-        PeersCommand::Remove { peer, reason, now, yes } => remove(context, client, &peer, &reason, now, yes),
+        PeersCommand::Remove { peer, reason, now, stolen, yes } => {
+            let how = match (stolen, now) {
+                (true, _) => Departure::Stolen,
+                (false, true) => Departure::Now,
+                (false, false) => Departure::Drained,
+            };
+            remove(context, client, &peer, &reason, how, yes)
+        }
     }
 }
 
@@ -119,12 +129,23 @@ fn rename(context: &Context, client: &Client, peer: &str, name: &str) -> Result<
     print_outcome(context, &done, &format!("{peer} is {name} now"))
 }
 
-fn remove(context: &Context, client: Client, peer: &str, reason: &str, now: bool, yes: bool) -> Result<Exit, Failure> {
+fn remove(
+    context: &Context,
+    client: Client,
+    peer: &str,
+    reason: &str,
+    how: Departure,
+    yes: bool,
+) -> Result<Exit, Failure> {
     let found = find(fetch(&client)?, peer)?;
     let name = &found.name;
+    let now = how != Departure::Drained;
     let loss = departure::expected_loss(&found, now);
     confirm(&format!("Remove {name} ({}) for good? Its key can never join again.{loss}", front(&found.node)), yes)?;
     let mut query = departure::query(now);
+    if how == Departure::Stolen {
+        query.push(("stolen", "true".to_owned()));
+    }
     if !reason.is_empty() {
         query.push(("reason", reason.to_owned()));
     }

@@ -12,6 +12,7 @@ mod documents;
 mod evidence;
 mod exchange;
 mod format;
+mod late_blocks;
 mod laws;
 mod naive;
 mod past;

@@ -25,32 +25,39 @@ impl Authority {
         Authority { checked: members.snapshot(), members, last_judged: BTreeMap::new() }
     }
 
-    /// Whether a record is this node's own, or its author was a full member when it wrote it.
+    /// Whether a record is this node's own, or its author was a full member when it wrote it. What a stolen key signed
+    /// beyond its removal is not trusted.
     pub(crate) fn trusts(&mut self, record: &EventId) -> bool {
         if record.log.node == self.members.me() {
             return true;
         }
-        let is_trusted = self.members.snapshot().is_trusted(&record.log, record.seq);
+        let is_trusted = self.is_trusted(&self.members.snapshot(), &record.log, record.seq);
         let last = self.last_judged.entry((record.log, is_trusted)).or_default();
         *last = record.seq.max(*last);
         is_trusted
     }
 
-    /// Whether a change of role has arrived after records that it concerns. The caller must then compute its state anew.
+    /// Whether a change of role or a removal has arrived after records that it concerns. The caller must then compute its
+    /// state anew.
     pub(crate) fn has_misjudged(&mut self) -> bool {
         let control = self.members.snapshot();
         let before = std::mem::replace(&mut self.checked, control.clone());
-        if Arc::ptr_eq(&before, &control) || control.has_trust_of(&before) {
+        if Arc::ptr_eq(&before, &control) || control.has_rights_of(&before) {
             return false;
         }
         // If a promotion has followed a demotion, the last block is trusted, but some before it are not.
         let has_new_demotion = control.demotions().count() > before.demotions().count();
         let has_been_promoted = has_new_demotion && control.demotions().any(|demotion| control.is_full(&demotion.node));
-        let has_misjudged =
-            has_been_promoted || self.last_judged.iter().any(|((log, was), seq)| control.is_trusted(log, *seq) != *was);
+        let has_misjudged = has_been_promoted
+            || self.last_judged.iter().any(|((log, was), seq)| self.is_trusted(&control, log, *seq) != *was);
         if has_misjudged {
             self.last_judged.clear();
         }
         has_misjudged
+    }
+
+    fn is_trusted(&self, control: &Control, log: &LogId, seq: u64) -> bool {
+        let is_hidden = control.hidden_from(&self.members.me(), log).is_some_and(|from| seq >= from);
+        control.is_trusted(log, seq) && !is_hidden
     }
 }

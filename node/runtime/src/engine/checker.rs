@@ -8,7 +8,7 @@ use vigil_crdt::control::Erasures;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt::{EncodedBody, LogStore};
 use vigil_gossip::Fault;
-use vigil_model::{BlockRef, BodyDigest, Class, ClassSet, Records, SignedHeader, Timestamp};
+use vigil_model::{BlockRef, BodyDigest, ClassSet, EventId, Records, SignedHeader, Timestamp};
 use vigil_node::{Checked, OfferId, Ticket};
 
 use crate::base::writing::prepared::{Outcome, Prepared};
@@ -42,20 +42,27 @@ pub(crate) fn check(job: Box<CheckJob>, store: &dyn LogStore) -> Outcome {
     let sealed = Timestamp::from_millis(header.header.sealed.millis() as i64);
     let mut prepared = Prepared { _permit: Some(permit), sealed, ..Prepared::default() };
     let mut brought = ClassSet::NONE;
+    let mut holes = Vec::new();
+    let log = header.header.log;
+    let seq = header.header.seq;
     for (class, wire) in &frame.bodies {
-        let known = erasures.offsets(&header.header.log, header.header.seq, *class);
-        let added = add_body(&mut prepared, &header, wire, (*class, known, &legal_holds), store);
-        // A later block may carry the erasure that explains the holes, so this block is not held back.
-        if backfill || added != Err(Fault::Holes) {
-            added?;
-            brought = brought.with(*class);
+        let claimed = header.header.body(*class).ok_or(Fault::Root)?;
+        match receive(claimed, wire, erasures.offsets(&log, seq, *class), &legal_holds, store)? {
+            ReceivedBody::Admitted(records, encoded) => {
+                prepared.push(*class, records, encoded);
+                brought = brought.with(*class);
+            }
+            // A later block may carry the erasure that explains the holes, so this block is not held back.
+            ReceivedBody::UnknownHoles(offsets) => {
+                holes.extend(offsets.first().map(|offset| EventId { log, seq, class: *class, offset: *offset }));
+            }
         }
     }
     let control = std::mem::take(&mut prepared.control);
     if !backfill {
         prepared.header = Some(Box::new(header.clone()));
     }
-    Ok((Checked { header: Box::new(header), control, brought }, Box::new(prepared)))
+    Ok((Checked { header: Box::new(header), control, brought, holes }, Box::new(prepared)))
 }
 
 /// Returns the stored header, against which bodies without a header are checked.
@@ -65,28 +72,22 @@ fn held_header(frame: &BlockFrame, store: &dyn LogStore) -> Result<SignedHeader,
     held.ok().flatten().ok_or(Fault::Chain)
 }
 
-fn add_body(
-    prepared: &mut Prepared,
-    header: &SignedHeader,
-    wire: &WireBody,
-    (class, known, legal_holds): (Class, &[u32], &LegalHolds),
-    store: &dyn LogStore,
-) -> Result<(), Fault> {
-    let claimed = header.header.body(class).ok_or(Fault::Root)?;
-    let admitted = receive(claimed, wire, known, legal_holds, store)?;
-    prepared.push(class, admitted.0, admitted.1);
-    Ok(())
+/// A body that matches its header.
+enum ReceivedBody {
+    /// The records to store, and their encoded form.
+    Admitted(Records, EncodedBody),
+    /// It lacks the records at these offsets, which are not known to be erased.
+    UnknownHoles(Vec<u32>),
 }
 
-/// Returns the received records to store, and their encoded form. Those `known` to be erased are destroyed here, before
-/// anything is written.
+/// Checks a received body. The records that are `known` to be erased are destroyed here, before anything is written.
 fn receive(
     claimed: &BodyDigest,
     wire: &WireBody,
     known: &[u32],
     legal_holds: &LegalHolds,
     store: &dyn LogStore,
-) -> Result<(Records, EncodedBody), Fault> {
+) -> Result<ReceivedBody, Fault> {
     let class = claimed.class;
     let (salts, records) = match wire {
         WireBody::Encoded(bytes) => store.decode(class, bytes).map_err(|_| Fault::Malformed)?,
@@ -94,10 +95,11 @@ fn receive(
     };
     // A legal hold only preserves records that still exist; a hole sent by a peer has nothing to preserve.
     let known = if legal_holds.is_empty() { known.to_vec() } else { legal_holds.free(class, known, &records) };
-    let (records, salts) = body::admit(claimed, salts, records, &known).map_err(|error| match error {
-        NotAdmitted::Wrong(_) => Fault::Root,
-        NotAdmitted::UnknownHoles(_) => Fault::Holes,
-    })?;
+    let (records, salts) = match body::admit(claimed, salts, records, &known) {
+        Ok(admitted) => admitted,
+        Err(NotAdmitted::UnknownHoles(offsets)) => return Ok(ReceivedBody::UnknownHoles(offsets)),
+        Err(NotAdmitted::Wrong(_)) => return Err(Fault::Root),
+    };
     let encoded = store.encode(class, &records, &salts);
-    Ok((records, encoded))
+    Ok(ReceivedBody::Admitted(records, encoded))
 }

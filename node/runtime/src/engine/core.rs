@@ -259,6 +259,7 @@ impl Core {
             CoreMessage::Purged { outcome } => Input::Purged { outcome },
             CoreMessage::Damaged { log, seq, class } => Input::Damaged { log, seq, class },
             CoreMessage::Pause => Input::Pause,
+            CoreMessage::RemovalReported { by } => Input::RemovalReported { by },
             CoreMessage::Stop => {
                 self.write(WriterMessage::SyncNow);
                 Input::Stop

@@ -82,8 +82,6 @@ impl LinkTracker {
 
     pub(crate) fn dial_failed(&self, peer: NodeId, failures: &[DialFailure]) {
         let mut inner = self.0.lock();
-        let is_removal =
-            |failure: &DialFailure| matches!(failure, DialFailure::Refused { goodbye: Goodbye::Removed, .. });
         let is_believed = !inner.restricted.contains(&peer);
         inner.removed |= is_believed && failures.iter().any(is_removal);
         let linked = inner.links.values().any(|other| other.peer == peer);
@@ -124,6 +122,11 @@ impl LinkTracker {
     pub(crate) fn seen(&self, peer: &NodeId) -> PeerLinkState {
         self.0.lock().peers.get(peer).cloned().unwrap_or_default()
     }
+}
+
+/// Whether the peer refused the connection because this node was removed.
+pub(crate) fn is_removal(failure: &DialFailure) -> bool {
+    matches!(failure, DialFailure::Refused { goodbye: Goodbye::Removed, .. })
 }
 
 fn cause(goodbye: Goodbye) -> Option<PeerCause> {

@@ -10,7 +10,7 @@ use vigil_crdt::{LogHead, Retired};
 use vigil_gossip::Pull;
 use vigil_gossip_libp2p::Serving;
 use vigil_model::ranges::Ranges;
-use vigil_model::{Class, LogId, Records, RequestId};
+use vigil_model::{Class, LogId, NodeId, Records, RequestId};
 use vigil_node::{
     BodyRanges, Destroyed, NoRoom, Node, Offer, OfferId, Receipt, Refusal, RetireWhy, Submission, SubmissionId, Ticket,
     WriteFailure,
@@ -79,6 +79,8 @@ pub(crate) enum CoreMessage {
     Stop,
     /// See [`vigil_node::Input::Pause`].
     Pause,
+    /// See [`vigil_node::Input::RemovalReported`].
+    RemovalReported { by: NodeId },
 }
 
 /// Sends a message to the core thread from an async task, waiting for capacity without blocking.

@@ -1,6 +1,7 @@
 //! Finds the ids of the local events that match the filter of an erasure.
 
-use vigil_backend::QueryRequest;
+use vigil_backend::{QueryRequest, requester};
+use vigil_index::Requester;
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_model::{Class, ClassSet, EventId, RequestId, Timestamp};
 use vigil_query::{Permission, Pipe, Query, TimeRange};
@@ -33,8 +34,8 @@ impl Privacy {
         for class in classes.iter() {
             if class == Class::Metrics {
                 let permitted = Permission::everything().allow(query.clone(), class)?;
-                let series =
-                    self.find_series(permitted, stored, earlier.to_vec()).await.map_err(|_| SearchError::Query)?;
+                let search = self.find_series(permitted, stored, earlier.to_vec());
+                let series = requester::scope(Requester::Erasure, search).await.map_err(|_| SearchError::Query)?;
                 matches.ids.extend(series.ids.into_iter().filter(&wanted));
                 if series.partial_reason.is_some() {
                     matches.problems.insert(Unsearched::Metrics);

@@ -25,6 +25,7 @@ use crate::base::worker::{Next, Outcome, Plan, Worker};
 use crate::crdt::cold_storage::ColdMatches;
 use crate::crdt::erased::search_filter::{self, EncryptedFilter, SearchFilter};
 use crate::crdt::retention::gaps;
+use crate::index::search::late_blocks::HiddenBlocks;
 
 /// How often to look for searches that are due.
 const EVERY: Duration = Duration::from_millis(250);
@@ -132,6 +133,10 @@ impl Privacy {
     fn has_deleted_within(&self, control: &Control, classes: ClassSet, time: &TimeRange) -> bool {
         let has_peers = control.active_members().any(|member| *member != self.members.me());
         let store = &*self.queries.store;
+        // No query shows the blocks of a removed member that do not count, and no member fetches them.
+        if control.has_uncounted_blocks() || !HiddenBlocks::on_disk(&self.members, store).is_empty() {
+            return true;
+        }
         // Only a member's own search covers all that it holds, even if it has answered a query of this node.
         let heads = store.log_heads();
         let lacks_stored = |class: Class| heads.iter().any(|it| !it.missing[usize::from(class.number())].is_empty());

@@ -50,11 +50,16 @@ const LEAVE_POLL: Duration = Duration::from_millis(50);
 /// Number of blocks that a leaving node may still write to its log: the removal itself and the blocks in flight.
 const LAST_BLOCKS: u64 = 2 * PENDING_BLOCKS_MAX as u64;
 
-const REMOVED: &str = "a member reports that this node was removed from the cluster, so new events reach no other \
-    node; export them if you need them, then join again with a new data directory";
+const REMOVED: &str = "a member reports that this node was removed from the cluster, so it refuses new events; those \
+    that it accepted while it was cut off are on no other node, so export them if you need them, then join again with \
+    a new data directory";
 
 const COLD_STORAGE_STAYS: &str = "cold storage stays with the cluster, so this node no longer finds the events that \
     have left its disk for it; query a member, or extract them with: vigil export --blocks";
+
+const LATE_BLOCKS_STAY: &str = "of its latest events, those that another full member has received are kept";
+
+const LATE_BLOCKS_GO: &str = "its events that the removing node had not received are hidden on every member";
 
 const OBJECTS_STAY: &str = "its objects in cold storage no longer expire, whatever the rules of retention say; erase \
     their events with `vigil privacy erase` when they are due";
@@ -258,7 +263,8 @@ impl Membership {
     }
 
     /// Removes a member permanently. Its events count up to the last block held here after the drain, but its control
-    /// records only as far as they were held before.
+    /// records only as far as they were held before. Other members add the events that they hold, unless the key is
+    /// stolen.
     pub(super) async fn remove_member(
         &self,
         node: NodeId,
@@ -276,17 +282,37 @@ impl Membership {
         }
         // Taken first, so that it has no record beyond the trusted positions.
         let control = self.members.snapshot();
+        let is_stolen = departure == Departure::Stolen;
+        if is_stolen && !control.active(&node) {
+            return self.mark_stolen(node, Handover::default()).await;
+        }
+        let departure = if is_stolen { Departure::Now } else { departure };
         let trusted = self.positions(&node);
         let admissible = control.admissible(&me, &Op::remove(node, trusted.clone(), reason));
         admissible.map_err(|error| failure(&Denied::Control(error)))?;
         let mut handover = self.drain(node, departure, &control).await?;
         warn_of_ended_duties(&mut handover, &control, &node);
+        if is_stolen {
+            // Before the removal, so that its positions are final for whoever reads this log.
+            handover = self.mark_stolen(node, handover).await?;
+        } else if !handover.drained && control.full_members().any(|member| ![me, node].contains(member)) {
+            add_warning(&mut handover, LATE_BLOCKS_STAY);
+        }
         let positions = if departure == Departure::Now { trusted.clone() } else { self.positions(&node) };
         if positions != trusted {
             self.admin.change(Op::void(node, trusted)).await?;
         }
         self.admin.change(Op::remove(node, positions, reason)).await?;
         Ok(self.with_voided_changes(&node, handover))
+    }
+
+    /// Ends the logs of a member at the positions of its removal, which may have been long ago.
+    async fn mark_stolen(&self, node: NodeId, mut handover: Handover) -> Result<Handover, ClusterFailure> {
+        if !self.members.snapshot().is_stolen(&node) {
+            self.admin.change(Op::Stolen { node }).await?;
+        }
+        add_warning(&mut handover, LATE_BLOCKS_GO);
+        Ok(handover)
     }
 
     /// Returns the number of blocks held here of each log of a node, sorted by log.

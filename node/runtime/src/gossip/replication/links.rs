@@ -5,11 +5,12 @@ use std::sync::Arc;
 use crossbeam_channel::Sender;
 use tokio::sync::{Semaphore, mpsc};
 use vigil_crdt::transfer::BlockFrame;
-use vigil_gossip::{Event, Fault, Link, Pull};
+use vigil_gossip::{Event, Fault, Goodbye, Link, Pull};
 use vigil_gossip_libp2p::{Serving, TransportEvent};
+use vigil_model::NodeId;
 
 use crate::base::calls::Calls;
-use crate::base::cluster::link_status::LinkTracker;
+use crate::base::cluster::link_status::{LinkTracker, is_removal};
 use crate::base::writing::message::{CoreMessage, send_to_core};
 use crate::base::writing::offers::{Held, offer_of, permits};
 use crate::crdt::wire::SyncFrame;
@@ -41,6 +42,9 @@ impl Links {
                 self.gossip(Event::Connected { link, peer }).await;
             }
             TransportEvent::Disconnected { link, goodbye, why } => {
+                if let (Some(Goodbye::Removed), Some(peer)) = (goodbye, self.tracker.peer(link)) {
+                    self.report_removal(peer).await;
+                }
                 self.tracker.disconnected(link, goodbye, &why);
                 self.gossip(Event::Disconnected { link }).await;
             }
@@ -62,7 +66,12 @@ impl Links {
                 outcome.good();
             }
             TransportEvent::RoundTrip { link, micros } => self.tracker.round_trip(link, micros),
-            TransportEvent::DialFailed { peer, failures } => self.tracker.dial_failed(peer, &failures),
+            TransportEvent::DialFailed { peer, failures } => {
+                if failures.iter().any(is_removal) {
+                    self.report_removal(peer).await;
+                }
+                self.tracker.dial_failed(peer, &failures);
+            }
             TransportEvent::Listening { address, bulk } => {
                 if !bulk {
                     tracing::warn!(%address, "the port after the peer port is taken: no bulk lane for lossy links");
@@ -73,6 +82,10 @@ impl Links {
 
     async fn gossip(&self, event: Event) {
         send_to_core(&self.core, CoreMessage::Gossip(Box::new(event))).await;
+    }
+
+    async fn report_removal(&self, by: NodeId) {
+        send_to_core(&self.core, CoreMessage::RemovalReported { by }).await;
     }
 
     async fn frame(&self, link: Link, tag: u8, bytes: &[u8]) {

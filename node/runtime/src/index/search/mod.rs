@@ -6,6 +6,7 @@ mod fetched_bodies;
 pub(crate) mod first_pages;
 mod holder;
 mod input;
+pub(crate) mod late_blocks;
 mod lookup;
 mod moved_cursors;
 pub(crate) mod pool;

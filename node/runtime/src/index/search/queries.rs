@@ -11,6 +11,7 @@ use vigil_settings::QuerySettings;
 
 use super::admission::{Admission, Lane};
 use super::first_pages::FirstPages;
+use super::late_blocks::HiddenBlocks;
 use super::pool::Pool;
 use super::query_metrics::{QueryTime, Tally};
 use super::snapshot::Snapshot;
@@ -265,8 +266,11 @@ impl Queries {
         let buffer_after = source.buffer.after;
         let unindexed = &self.unindexed;
         let hidden = &*source.hidden;
-        let index = IndexView { snapshot, unindexed, store: &*self.store, buffer_after, hidden, cold, supervisor };
+        let store = &*self.store;
+        let late = HiddenBlocks::for_query(&self.members, store, supervisor);
+        let index = IndexView { snapshot, unindexed, store, buffer_after, hidden, late, cold, supervisor };
         let mut buffer = source.buffer.postings(index.local_seq(), request.permitted.class());
+        index.late.remove_from(&mut buffer);
         read_whole(&source.hidden, &mut buffer);
         let options = Options {
             node: self.node,

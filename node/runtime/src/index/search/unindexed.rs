@@ -13,6 +13,7 @@ use vigil_model::Class;
 use vigil_node::HiddenEvents;
 use vigil_query::TimeRange;
 
+use super::late_blocks::HiddenBlocks;
 use crate::base::error::source_error;
 use crate::base::follower::LogFollower;
 use crate::base::headers::spans;
@@ -42,6 +43,8 @@ pub(crate) struct IndexView<'a> {
     pub(crate) buffer_after: u64,
     /// Erased events, which must not be returned; taken before the index snapshot.
     pub(crate) hidden: &'a HiddenEvents,
+    /// Blocks of removed members that do not count.
+    pub(crate) late: HiddenBlocks,
     /// Bodies fetched from cold storage for this query.
     pub(crate) cold: &'a FetchedData,
     pub(crate) supervisor: &'a Supervisor,
@@ -62,6 +65,7 @@ impl Postings for IndexView<'_> {
         }
         let dropped = DroppedBodies::of(self.store);
         found.retain(|posting| !dropped.voids(posting.at.block, class, posting.local_seq));
+        self.late.remove_from(&mut found);
         if *prune != Prune::Nothing {
             found.extend(self.cold.postings(class, time));
         }
