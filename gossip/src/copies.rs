@@ -44,6 +44,17 @@ impl Gossip {
         front.map_or(0, |gap| gap.end.min(gaps.floor(class)))
     }
 
+    /// Returns the seq below which a peer has deleted on purpose whatever it lacks of `class`, and will not fetch it.
+    pub fn settled_with(&self, peer: &NodeId, log: &LogId, class: Class) -> u64 {
+        let holding = self.peers.get(peer).and_then(|peer| peer.holding(self.logs.number(log)?));
+        holding.and_then(|holding| holding.gaps.as_ref()).map_or(0, |gaps| gaps.floor(class))
+    }
+
+    /// Like [`Gossip::settled_with`], for this node.
+    pub fn settled_here(&self, log: &LogId, class: Class) -> u64 {
+        self.logs.find(log).map_or(0, |held| held.settled(class))
+    }
+
     /// Returns the blocks of a log whose bodies of `class` a peer holds, as it reported or as inferred from equal
     /// frontiers. A restricted peer is believed only about its own logs.
     pub fn bodies_with(&self, peer: &NodeId, log: &LogId, class: Class) -> Vec<Range<u64>> {

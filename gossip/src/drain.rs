@@ -48,16 +48,18 @@ impl Gossip {
     fn at_stake(&self, member: &NodeId, number: Number, class: Class, author_stays: bool) -> Ranges {
         let held = self.logs.get(number);
         let author = held.log.node;
-        let has_reported = *member == self.config.me || self.peers.contains_key(member);
-        if author == *member && !has_reported {
-            return std::iter::once(0..held.blocks()).collect();
-        }
         let until = match held.bound {
             Bound::Open | Bound::Frozen(_) if author != *member && author_stays => {
                 self.dropped_by_author(number, class)
             }
             _ => held.blocks(),
         };
+        let has_reported = *member == self.config.me || self.peers.contains_key(member);
+        let holders = self.placement.0.get(&class).and_then(|holders| holders.of.get(&author));
+        let should_hold = author == *member || holders.is_some_and(|holders| holders.contains(member));
+        if should_hold && !has_reported {
+            return clip(std::slice::from_ref(&(0..held.blocks())), 0..until);
+        }
         clip(&self.bodies_of_node(member, held, class), 0..until)
     }
 

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use vigil_model::NodeId;
 use vigil_model::units::size_round;
@@ -111,12 +112,17 @@ impl QueryMemory {
 
     /// Returns the supervisor for a new query.
     pub fn supervise(self: &Arc<QueryMemory>, requester: Requester) -> Supervisor {
+        self.supervise_within(requester, None)
+    }
+
+    /// Like [`QueryMemory::supervise`], for a query whose caller may leave after a time.
+    pub fn supervise_within(self: &Arc<QueryMemory>, requester: Requester, time_limit: Option<Duration>) -> Supervisor {
         let stop = Arc::new(AtomicBool::new(false));
         let mut ledger = self.ledger();
         let number = ledger.next_number;
         ledger.next_number += 1;
         ledger.accounts.insert(number, Account { requester, held: 0, stop: Arc::clone(&stop), exceeded: None });
-        Supervisor(Some(Arc::new(Supervised { memory: Arc::clone(self), number, requester, stop })))
+        Supervisor(Some(Arc::new(Supervised { memory: Arc::clone(self), number, requester, time_limit, stop })))
     }
 
     fn ledger(&self) -> MutexGuard<'_, Ledger> {
@@ -157,6 +163,7 @@ struct Supervised {
     /// Its key in the ledger.
     number: u64,
     requester: Requester,
+    time_limit: Option<Duration>,
     stop: Arc<AtomicBool>,
 }
 
@@ -181,6 +188,11 @@ impl Supervisor {
     /// Returns for whom the query runs.
     pub fn requester(&self) -> Requester {
         self.0.as_ref().map_or(Requester::Node, |query| query.requester)
+    }
+
+    /// Returns how long its caller was still going to wait when it began, if that is known.
+    pub fn time_limit(&self) -> Option<Duration> {
+        self.0.as_ref()?.time_limit
     }
 
     /// Stops the query.

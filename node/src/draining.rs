@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use vigil_crdt::control::{Control, MemberRole, Op};
 use vigil_gossip::{Event, Link, Message};
-use vigil_model::{Class, LogId, NodeId};
+use vigil_model::{Class, LogId, NodeId, ranges};
 
 use crate::clock::Elapsed;
 use crate::input::Ticket;
@@ -59,11 +59,12 @@ impl Node {
             // Only a log's author retires it or lists its objects.
             let control = if log.node == *member { trusted } else { &self.control };
             for class in Class::ALL.into_iter().filter(|class| *class != Class::Control) {
-                // What has expired everywhere, or is in cold storage, does not depend on the member.
+                // What has expired everywhere, is lost already or is in cold storage does not depend on the member.
                 let from = control.cold_storage_until(log, class, control.retired(log, class));
                 let only = self.gossip.bodies_only_with(member, &others, log, class, stays(&log.node));
-                let live = only.into_iter().filter(|range| range.end > from);
-                bodies.extend(live.map(|range| (*log, class, range.start.max(from)..range.end)));
+                let gone = ranges::union(&control.expired(log, class), control.lost(log, class));
+                let live = ranges::subtract(&ranges::clip(&only, from..u64::MAX), &gone);
+                bodies.extend(live.into_iter().map(|seqs| (*log, class, seqs)));
             }
         }
         Undrained { blocks: self.unreceived_blocks(member), bodies }

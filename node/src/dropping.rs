@@ -2,7 +2,8 @@
 //!
 //! Dropping starts at 90% of the disk budget and continues down to 80%. It proceeds from the start of the oldest log,
 //! one class and one step at a time, and checks the disk after each step. Only bodies that a member has confirmed as
-//! durable are dropped. When none are left, the disk fills and ingest is refused as on any other node.
+//! durable are dropped. When none are left, the disk fills and ingest is refused as on any other node. A placement rule
+//! or a legal hold raises the number of members that must have confirmed them.
 //!
 //! Bodies of other members go first, by a handover (`placement/handover.rs`), and none are fetched above the 90%.
 //!
@@ -16,7 +17,7 @@
 
 use vigil_crdt::Recovered;
 use vigil_gossip::Event;
-use vigil_model::{Class, ClassSet, LogId};
+use vigil_model::{Class, ClassSet, LogId, NodeId};
 
 use crate::effect::{Effect, Effects};
 use crate::input::NoRoom;
@@ -30,6 +31,9 @@ const LOW_TENTHS: u64 = 8;
 
 /// Maximum number of logs per disk check for which peers are asked what they hold.
 const ASK_LOGS: usize = 8;
+
+/// Number of members that must have a body while a legal hold is in force for its class.
+const COPIES_UNDER_HOLD: usize = 2;
 
 /// The state of dropping.
 #[derive(Debug)]
@@ -153,11 +157,38 @@ impl Node {
         })
     }
 
-    /// Returns the seq (exclusive) up to which members hold the bodies of a class, counting from the oldest stored
-    /// here.
+    /// Returns the seq (exclusive) up to which enough members hold the bodies of a class, counting from the oldest
+    /// stored here.
     fn replicated(&self, log: &LogId, class: Class) -> u64 {
-        let until = self.confirmed_until(log, class, |peer| self.control.active(peer));
+        let (keepers, copies) = self.required_copies(log, class);
+        let until = if copies > 1 {
+            let of_keeper = |keeper: &NodeId| self.confirmed_until(log, class, |peer| peer == keeper);
+            let mut ends: Vec<u64> = keepers.iter().map(of_keeper).collect();
+            ends.sort_unstable();
+            ends[ends.len() - copies]
+        } else {
+            self.confirmed_until(log, class, |peer| self.control.active(peer))
+        };
         until.min(self.holdings.blocks(log))
+    }
+
+    /// Returns the members whose copies a placement rule or a legal hold counts, and how many of them it needs.
+    fn required_copies(&self, log: &LogId, class: Class) -> (Vec<NodeId>, usize) {
+        let is_other = |member: &NodeId| *member != log.node;
+        let rule = self.control.placement_rules().find(|(placed, _)| *placed == class);
+        let (keepers, copies): (Vec<NodeId>, usize) = if let Some((_, rule)) = rule {
+            (self.holders(&log.node, class).iter().copied().filter(is_other).collect(), usize::from(rule.copies))
+        } else if self.control.holds().active().any(|hold| hold.classes.has(class)) {
+            let fetches = |member: &NodeId| self.gossip.dropped_below(member, log, class) < u64::MAX;
+            let keeps = |member: &NodeId| self.control.storage_policy(member).is_none_or(|it| !it.limits_peers);
+            let others = self.control.full_members().copied().filter(is_other);
+            (others.filter(fetches).filter(keeps).collect(), COPIES_UNDER_HOLD)
+        } else {
+            (Vec::new(), 1)
+        };
+        // A cluster that is too small for them must not stop this node.
+        let copies = copies.min(keepers.len());
+        (keepers, copies)
     }
 
     /// Asks peers to confirm what they hold. They may hold more than they reported, since equal frontiers are not

@@ -55,7 +55,7 @@ pub use input::{
     Checked, Destroyed, Idempotent, Input, NoRoom, Now, Offer, OfferId, Submission, SubmissionId, Ticket, WriteFailure,
 };
 pub use node::Node;
-pub use placement::{Assignment, BodyRanges, HolderState, NotHere, Participant};
+pub use placement::{Assignment, BodyRanges, DiskUse, HolderState, Lack, NotHere, Participant, balancing_moves};
 pub use quota::QuotaUse;
 pub use retiring::RetireWhy;
 pub use status::{Count, Mode, Received, Refused, Status};

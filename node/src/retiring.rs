@@ -75,11 +75,16 @@ impl Retiring {
         self.under_way == Some(job) || self.wanted.contains_key(&job)
     }
 
+    /// Lets the next mark be written at once.
+    pub(crate) fn end_pause(&mut self) {
+        self.marked_at = None;
+    }
+
     /// The first expiry in a class takes its backlog, such as what a released hold had kept, so its mark does not wait.
     /// Ending the pause at the release itself would spend that mark on whatever had expired before.
     fn end_pause_for_backlog(&mut self, log: LogId, class: Class) {
         if !self.step_predates_holds && self.expiring.insert((log, class)) {
-            self.marked_at = None;
+            self.end_pause();
         }
     }
 }

@@ -6,6 +6,7 @@ mod backup;
 mod catch_up;
 mod cloned_node;
 mod complete;
+mod copies;
 mod crash;
 mod cut_logs;
 mod damaged_files;

@@ -88,7 +88,7 @@ open_enum! {
 /// Whether a member hands over its events before it goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Departure {
-    /// It goes once the other members hold its events. One that cannot be reached goes without that.
+    /// It goes once the other members hold its events. One that cannot be reached goes unless it is known to hold a last copy.
     Drained,
     /// It goes at once.
     Now,
@@ -248,6 +248,8 @@ pub enum MissingKind {
     Deleted,
     /// This node lacks events of the member, and none of their holders has answered.
     NoHolder,
+    /// The events are lost, and an administrator has accepted that. This alone does not make a result incomplete.
+    Lost,
     /// Any other reason.
     #[default]
     #[serde(other)]
@@ -269,6 +271,11 @@ pub struct Coverage {
 }
 
 impl Missing {
+    /// Whether this is a recorded gap, which no later answer will fill either.
+    pub fn is_accepted_loss(&self) -> bool {
+        self.kind == MissingKind::Lost
+    }
+
     /// Returns whether the member is disconnected, so that waiting is pointless.
     pub fn is_offline(&self) -> bool {
         // Earlier releases send no kind. They put the member's state before the reason, as `STATE: REASON`.

@@ -180,8 +180,8 @@ pub use paging::{
     QuietHours, RoutingProblem, RoutingStatus,
 };
 pub use placement::{
-    AuthorPlacement, ClassPlacement, CopyState, HolderStatus, MemberPlacement, PlacementBackend, PlacementRequest,
-    PlacementStatus, Spread,
+    AuthorPlacement, ClassPlacement, CopyState, HolderStatus, LossReport, LossRequest, LostEvents, MemberPlacement,
+    PlacementBackend, PlacementRequest, PlacementStatus, Spread,
 };
 pub use plugins::{PluginList, PluginState, PluginStatus};
 pub use promql::{Covered, PromqlBackend, PromqlFailure, SampleRefusal, SeriesLimits, SeriesRead};

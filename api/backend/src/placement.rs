@@ -21,6 +21,9 @@ pub trait PlacementBackend: Send + Sync + 'static {
 
     /// Gives a class a rule, or with `None` keeps it everywhere. Resolves once that is durable on this node.
     fn set(&self, class: Class, rule: Option<PlacementRule>) -> Boxed<'static, Result<(), ClusterFailure>>;
+
+    /// Finds the events that no member holds and, unless it is a dry run, records their loss as accepted.
+    fn accept_loss(&self, request: LossRequest) -> Boxed<'static, Result<LossReport, ClusterFailure>>;
 }
 
 open_enum! {
@@ -38,6 +41,8 @@ open_enum! {
         Complete = "complete",
         /// It is connected and lacks some.
         Copying = "copying",
+        /// It lacks some that no other member holds either.
+        Lost = "lost",
         /// It is not connected.
         Offline = "offline",
         /// It has been silent for so long that its copy no longer counts.
@@ -130,4 +135,35 @@ pub struct MemberPlacement {
     pub site: Option<String>,
     /// Why it is assigned no events of other members; null if it can be.
     pub excluded: Option<String>,
+}
+
+/// `POST /v1/placement/losses`
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LossRequest {
+    /// Only list what is lost.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+/// Response of `POST /v1/placement/losses`.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
+pub struct LossReport {
+    /// Whether a loss was recorded.
+    pub accepted: bool,
+    /// What no member holds, apart from the losses that were accepted earlier.
+    pub lost: Vec<LostEvents>,
+}
+
+/// The lost events of one class that one member took in.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
+pub struct LostEvents {
+    /// The member's name.
+    pub author: String,
+    pub class: String,
+    pub events: u64,
+    /// The time of the oldest, RFC 3339.
+    pub oldest: String,
+    /// The time of the newest, RFC 3339.
+    pub newest: String,
 }

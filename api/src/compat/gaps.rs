@@ -74,7 +74,9 @@ pub(super) fn warnings(answer: &QueryAnswer) -> Vec<String> {
     warnings
 }
 
-fn missing_nodes(missing: &[Missing]) -> Option<String> {
-    let nodes: Vec<&str> = missing.iter().map(|missing| missing.node.as_str()).collect();
-    (!nodes.is_empty()).then(|| format!("events of these nodes may be missing: {}", nodes.join(", ")))
+fn missing_nodes(missing: &[Missing]) -> Vec<String> {
+    let (lost, others): (Vec<&Missing>, Vec<&Missing>) = missing.iter().partition(|it| it.is_accepted_loss());
+    let nodes: Vec<&str> = others.iter().map(|missing| missing.node.as_str()).collect();
+    let doubt = (!nodes.is_empty()).then(|| format!("events of these nodes may be missing: {}", nodes.join(", ")));
+    doubt.into_iter().chain(lost.iter().map(|lost| format!("{}: {}", lost.node, lost.reason))).collect()
 }

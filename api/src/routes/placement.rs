@@ -5,7 +5,9 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::{ClusterFailure, FailureKind, PlacementBackend, PlacementRequest, PlacementStatus, fail};
+use vigil_backend::{
+    ClusterFailure, FailureKind, LossReport, LossRequest, PlacementBackend, PlacementRequest, PlacementStatus, fail,
+};
 use vigil_model::{Class, ClassSet};
 
 use crate::app::App;
@@ -49,6 +51,20 @@ pub(super) fn routes(api: &mut Routes) {
         op.response(200).json::<PlacementStatus>().about("The change is durable on this node");
         op.errors(&[400]);
     });
+    api.post("/v1/placement/losses", Need::Administer, accept_loss, |op| {
+        op.id("acceptLoss").summary("Accept the loss of the events that no member holds");
+        op.body().json::<LossRequest>().example(json_text!({ "dry_run": true }));
+        op.response(200).json::<LossReport>().about("What is lost, and whether that was recorded").example(
+            json_text!({
+                "accepted": false,
+                "lost": [{
+                    "author": "site-c", "class": "logs", "events": 1200,
+                    "oldest": "2026-01-31T09:00:00Z", "newest": "2026-01-31T12:00:00Z"
+                }]
+            }),
+        );
+        op.errors(&[400, 409]);
+    });
 }
 
 /// `GET /v1/placement`
@@ -72,6 +88,19 @@ async fn reset(State(app): State<Arc<App>>, Path(class): Path<String>, request: 
     let act = act.with("placement.copies", "everywhere");
     act.end(&app, change(&app, &class, None).await.map_err(Failure::Cluster)).await?;
     status(&app).await
+}
+
+/// `POST /v1/placement/losses`
+async fn accept_loss(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    let act = AuditedAction::of("placement.accept_loss", &request);
+    let wanted: LossRequest = json_body::read(&app, request).await?;
+    let outcome = backend(&app).map_err(Failure::Cluster)?.accept_loss(wanted).await.map_err(Failure::Cluster);
+    if wanted.dry_run {
+        return Ok(reply::json(StatusCode::OK, &outcome?));
+    }
+    let events: u64 = outcome.iter().flat_map(|report| &report.lost).map(|lost| lost.events).sum();
+    let report = act.with("placement.lost_events", events.to_string()).end(&app, outcome).await?;
+    Ok(reply::json(StatusCode::OK, &report))
 }
 
 async fn change(app: &App, name: &str, wanted: Option<PlacementRequest>) -> Result<(), ClusterFailure> {

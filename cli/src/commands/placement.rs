@@ -5,15 +5,17 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use vigil_backend::{
-    AuthorPlacement, ClassPlacement, CopyState, HolderStatus, PlacementRequest, PlacementStatus, Spread,
+    AuthorPlacement, ClassPlacement, CopyState, HolderStatus, LossReport, LossRequest, PlacementRequest,
+    PlacementStatus, Spread,
 };
-use vigil_client::{Exit, Failure, read_json};
-use vigil_model::units::{duration_text, parse_duration};
+use vigil_client::{Client, Exit, Failure, read_json};
+use vigil_model::units::{duration_text, events_text, parse_duration};
 
 use crate::Context;
 use crate::args::template;
 use crate::output::stdout;
 use crate::output::table::{Cell, Table};
+use crate::prompt::confirm;
 
 const PATH: &str = "/v1/placement";
 
@@ -35,6 +37,22 @@ enum PlacementCommand {
     Show,
     /// Set on how many members a class is kept, for the whole cluster
     Set(SetArgs),
+    /// Accept the loss of the events that no member holds, so that answers name the gap and are complete again
+    AcceptLoss(AcceptLossArgs),
+}
+
+#[derive(Debug, Args)]
+#[command(
+    before_help = "Examples:\n  vigil placement accept-loss --dry-run\n  vigil placement accept-loss\n",
+    help_template = template()
+)]
+struct AcceptLossArgs {
+    /// Only list what is lost
+    #[arg(long)]
+    dry_run: bool,
+    /// Do not ask for confirmation
+    #[arg(short, long)]
+    yes: bool,
 }
 
 #[derive(Debug, Args)]
@@ -77,6 +95,7 @@ pub(crate) fn run(context: &Context, args: PlacementArgs) -> Result<Exit, Failur
     let client = context.client()?;
     let set = match args.command {
         Some(PlacementCommand::Set(set)) => Some(set),
+        Some(PlacementCommand::AcceptLoss(args)) => return accept_loss(context, &client, &args),
         Some(PlacementCommand::Show) | None => None,
     };
     let answer = match &set {
@@ -115,6 +134,43 @@ pub(crate) fn run(context: &Context, args: PlacementArgs) -> Result<Exit, Failur
     Ok(Exit::Ok)
 }
 
+fn accept_loss(context: &Context, client: &Client, args: &AcceptLossArgs) -> Result<Exit, Failure> {
+    let send = |dry_run| client.post_json(&format!("{PATH}/losses"), &[], &LossRequest { dry_run });
+    let mut answer = send(true)?;
+    let found: LossReport = read_json(&answer)?;
+    if !args.dry_run && !found.lost.is_empty() {
+        confirm(
+            &format!("No member holds {}. Accept the loss for good?", lost_events(&found).join(", or ")),
+            args.yes,
+        )?;
+        answer = send(false)?;
+    }
+    let report: LossReport = read_json(&answer)?;
+    let mut out = stdout();
+    if context.style.json {
+        writeln!(out, "{}", String::from_utf8_lossy(&answer).trim_end())?;
+    } else if report.lost.is_empty() {
+        writeln!(out, "No events are lost, apart from any whose loss was accepted before.")?;
+    } else {
+        for line in lost_events(&report) {
+            writeln!(out, "lost: {line}")?;
+        }
+        if report.accepted {
+            writeln!(out, "The loss is recorded, and answers over that time name it.")?;
+        }
+    }
+    out.flush()?;
+    Ok(Exit::Ok)
+}
+
+fn lost_events(report: &LossReport) -> Vec<String> {
+    let lost = report.lost.iter();
+    lost.map(|it| {
+        format!("{} in the {} of {}, from {} to {}", events_text(it.events), it.class, it.author, it.oldest, it.newest)
+    })
+    .collect()
+}
+
 fn rule(class: &ClassPlacement) -> String {
     let Some(copies) = class.copies else { return format!("{}: everywhere", class.class) };
     let across = class.across.as_ref().map_or("node", Spread::as_str);
@@ -135,6 +191,9 @@ fn table(class: &ClassPlacement) -> Table {
 
 fn state(author: &AuthorPlacement) -> String {
     let describe = |holder: &HolderStatus| match &holder.lacks_since {
+        Some(since) if holder.state == CopyState::Lost => {
+            format!("{} lacks some from {since} on, and no copy is left", holder.name)
+        }
         Some(since) if holder.state != CopyState::Silent => {
             format!("{} is {}, and lacks some from {since} on", holder.name, holder.state)
         }

@@ -1,6 +1,6 @@
 //! Describes what a query result may be missing: from which node, how much, since when, and why.
 
-use vigil_backend::{Missing, MissingKind};
+use vigil_backend::Missing;
 use vigil_model::Timestamp;
 use vigil_model::units::events_text;
 
@@ -25,10 +25,13 @@ pub(crate) fn sentence(missing: &Missing, now: Timestamp) -> String {
         None => Some(format!("an unknown number of events is missing{oldest}")),
     };
     let last_contact = missing.last_heard.as_deref().and_then(|time| age(time, now));
-    let last_contact = last_contact.map_or_else(|| "never seen".to_owned(), |age| format!("last seen {age} ago"));
+    let last_contact = match last_contact {
+        Some(age) => Some(format!("last seen {age} ago")),
+        // Entries with other reasons, such as a class that is not followed, say nothing about contact.
+        None => missing.is_offline().then(|| "never seen".to_owned()),
+    };
     let reason = Some(missing.reason.clone()).filter(|reason| !reason.is_empty());
-    let is_about_peer = !matches!(missing.kind, MissingKind::Archived | MissingKind::Deleted | MissingKind::NoHolder);
-    let parts: Vec<String> = [reason, events, is_about_peer.then_some(last_contact)].into_iter().flatten().collect();
+    let parts: Vec<String> = [reason, events, last_contact].into_iter().flatten().collect();
     format!("{}: {}", missing.node, parts.join("; "))
 }
 
@@ -49,7 +52,9 @@ mod tests {
         };
         let text = "site-c: offline; ≈ 88 120 events missing, the oldest 2 h 14 m old; last seen 2 h 15 m ago";
         assert_eq!(sentence(&missing, now), text);
-        let unknown = Missing { node: "site-d".into(), ..Missing::default() };
-        assert_eq!(sentence(&unknown, now), "site-d: an unknown number of events is missing; never seen");
+        let unknown = Missing { node: "site-d".into(), reason: "offline".into(), ..Missing::default() };
+        assert_eq!(sentence(&unknown, now), "site-d: offline; an unknown number of events is missing; never seen");
+        let not_followed = Missing { reason: "not followed".into(), ..unknown };
+        assert_eq!(sentence(&not_followed, now), "site-d: not followed; an unknown number of events is missing");
     }
 }

@@ -61,6 +61,7 @@ impl Control {
             Op::Release { id } => Err(ControlError::UnknownHold(*id)),
             Op::Retire { .. } | Op::Expire { .. } | Op::ColdObjects { .. } => check_author(author, op),
             Op::Storage { .. } | Op::Place { .. } | Op::Coverage { .. } | Op::Table { .. } => Ok(()),
+            Op::Assign { .. } | Op::AcceptLoss { .. } => Ok(()),
             Op::ReplaceObjects { objects } if objects.iter().any(|object| self.active(&object.log.node)) => {
                 Err(ControlError::Malformed("only objects of a removed member may be replaced by another"))
             }

@@ -14,6 +14,7 @@ use super::coverage::Coverages;
 use super::fold::{Control, Key, StoredRecord};
 use super::hold::Holds;
 use super::late_blocks::LateBlocks;
+use super::losses::Losses;
 use super::placement::PlacementRules;
 use super::resolve::counts;
 use super::retention::Retired;
@@ -31,6 +32,7 @@ pub(super) struct Evidence {
     pub retired: Retired,
     pub storage_policies: StoragePolicies,
     pub placement_rules: PlacementRules,
+    pub losses: Losses,
     pub coverages: Coverages,
     pub tables: Tables,
     pub documents: Documents,
@@ -61,7 +63,8 @@ impl Evidence {
             Op::Stored { .. } | Op::Stolen { .. } => self.late_blocks.add(key, record),
             Op::Retire { .. } | Op::Expire { .. } => self.retired.add(record),
             Op::Storage { .. } => self.storage_policies.add(key, record),
-            Op::Place { .. } => self.placement_rules.add(key, record),
+            Op::Place { .. } | Op::Assign { .. } => self.placement_rules.add(key, record),
+            Op::AcceptLoss { .. } => self.losses.add(record),
             Op::Coverage { .. } => self.coverages.add(key, record),
             Op::Table { .. } => self.tables.add(key, record),
             Op::Change { .. } | Op::Activate { .. } => self.documents.add(key, record),

@@ -2,16 +2,20 @@
 //!
 //! A class without a rule is kept everywhere. Of concurrent changes to one class, the one with more copies wins.
 //! Earlier releases skip these records, and keep everything.
+//!
+//! Further records move one author's bodies to other holders than the ring gives them. A release that knows only the rules
+//! goes on with the ring, which handovers make safe.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_model::{Class, ClassSet, RecordBuilder, Value};
+use vigil_model::{Class, ClassSet, NodeId, Reader, RecordBuilder, Value};
 
 use super::fold::{Control, Key, StoredRecord};
-use super::read::{Fields, ReadError};
+use super::read::{Fields, ReadError, unpack};
 use super::write::kind;
 use super::{ControlError, Op};
 use crate::limits::COPIES_MAX;
+use crate::shared_map::SharedMap;
 
 /// How the bodies of one class are placed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,9 +28,19 @@ pub struct PlacementRule {
     pub restore_after_ms: u32,
 }
 
-/// The newest choice for each class that ever had one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct PlacementRules(BTreeMap<Class, Chosen>);
+pub(super) struct PlacementRules {
+    /// The newest choice for each class that ever had one.
+    rules: BTreeMap<Class, Chosen>,
+    /// The newest holders for each class and author that was ever moved.
+    moved: SharedMap<(Class, NodeId), Moved>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Moved {
+    rank: (u32, Key),
+    holders: Vec<NodeId>,
+}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Chosen {
@@ -43,22 +57,49 @@ impl Chosen {
 
 impl PlacementRules {
     pub(super) fn add(&mut self, key: &Key, record: &StoredRecord) {
-        let Op::Place { class, version, rule } = *record.op else { return };
-        let new = Chosen { version, rule, key: *key };
-        if self.0.get(&class).is_none_or(|known| new.rank() > known.rank()) {
-            self.0.insert(class, new);
+        match &*record.op {
+            Op::Place { class, version, rule } => {
+                let new = Chosen { version: *version, rule: *rule, key: *key };
+                if self.rules.get(class).is_none_or(|known| new.rank() > known.rank()) {
+                    self.rules.insert(*class, new);
+                }
+            }
+            Op::Assign { class, author, version, holders } => {
+                let new = Moved { rank: (*version, *key), holders: holders.clone() };
+                let known = self.moved.get_or_insert_with((*class, *author), || new.clone());
+                if new.rank > known.rank {
+                    *known = new;
+                }
+            }
+            _ => {}
         }
     }
 
     pub(super) fn was_ever_set(&self) -> bool {
-        !self.0.is_empty()
+        !self.rules.is_empty()
     }
 }
 
 impl Control {
     /// Returns the classes that are not kept everywhere, with their rules.
     pub fn placement_rules(&self) -> impl Iterator<Item = (Class, PlacementRule)> {
-        self.evidence().placement_rules.0.iter().filter_map(|(class, chosen)| Some((*class, chosen.rule?)))
+        self.evidence().placement_rules.rules.iter().filter_map(|(class, chosen)| Some((*class, chosen.rule?)))
+    }
+
+    /// Returns the classes that have or had a rule.
+    pub fn ever_placed(&self) -> ClassSet {
+        self.evidence().placement_rules.rules.keys().copied().collect()
+    }
+
+    /// Returns the holders to which an author's bodies of a class were last moved. They may no longer be fit for that.
+    pub fn moved_to(&self, class: Class, author: &NodeId) -> Option<&[NodeId]> {
+        self.evidence().placement_rules.moved.get(&(class, *author)).map(|moved| moved.holders.as_slice())
+    }
+
+    /// Returns the record that moves an author's bodies of a class to these holders.
+    pub fn assign(&self, class: Class, author: NodeId, holders: Vec<NodeId>) -> Op {
+        let known = self.evidence().placement_rules.moved.get(&(class, author));
+        Op::Assign { class, author, version: known.map_or(1, |moved| moved.rank.0.saturating_add(1)), holders }
     }
 
     /// Whether `other` has the same rules, members and declarations, and so places all bodies alike.
@@ -70,7 +111,7 @@ impl Control {
 
     /// Returns the record that gives a class this rule, or with `None` keeps it everywhere.
     pub fn place(&self, class: Class, rule: Option<PlacementRule>) -> Op {
-        let known = self.evidence().placement_rules.0.get(&class);
+        let known = self.evidence().placement_rules.rules.get(&class);
         Op::Place { class, version: known.map_or(1, |chosen| chosen.version.saturating_add(1)), rule }
     }
 }
@@ -99,8 +140,7 @@ pub(super) fn push_place(fields: &mut RecordBuilder, class: Class, version: u32,
 
 pub(super) fn read_place(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
     let small = |name| u32::try_from(fields.count(name)?).map_err(|_| ReadError::Malformed);
-    let name = fields.text("control.class")?;
-    let class = Class::ALL.into_iter().find(|class| class.name() == name).ok_or(ReadError::Malformed)?;
+    let class = read_class(fields)?;
     let rule = match small("control.copies")? {
         0 => None,
         copies => Some(PlacementRule {
@@ -110,6 +150,40 @@ pub(super) fn read_place(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
         }),
     };
     Ok(Op::Place { class, version: small("control.version")?, rule })
+}
+
+fn read_class(fields: &Fields<'_, '_>) -> Result<Class, ReadError> {
+    let name = fields.text("control.class")?;
+    Class::ALL.into_iter().find(|class| class.name() == name).ok_or(ReadError::Malformed)
+}
+
+/// Validates a move against the format rules.
+pub(super) fn check_assign(class: Class, holders: &[NodeId]) -> Result<(), ControlError> {
+    check_place(class, None)?;
+    let are_different = holders.iter().collect::<BTreeSet<_>>().len() == holders.len();
+    match are_different && (2..=usize::from(COPIES_MAX)).contains(&holders.len()) {
+        true => Ok(()),
+        false => Err(ControlError::Malformed("the holders are too few, too many or not different")),
+    }
+}
+
+pub(super) fn push_assign(fields: &mut RecordBuilder, class: Class, author: &NodeId, version: u32, holders: &[NodeId]) {
+    fields.push("control.kind", Value::Str(kind::ASSIGN));
+    fields.push("control.class", Value::Str(class.name()));
+    fields.push("control.author", Value::Bytes(&author.0));
+    fields.push("control.version", Value::Int(i64::from(version)));
+    let keys: Vec<u8> = holders.iter().flat_map(|holder| holder.0).collect();
+    fields.push("control.holders", Value::Bytes(&keys));
+}
+
+pub(super) fn read_assign(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
+    let author = fields.bytes("control.author")?.try_into().map_err(|_| ReadError::Malformed)?;
+    Ok(Op::Assign {
+        class: read_class(fields)?,
+        author: NodeId(author),
+        version: u32::try_from(fields.count("control.version")?).map_err(|_| ReadError::Malformed)?,
+        holders: unpack(fields.bytes("control.holders")?, |reader: &mut Reader<'_>| reader.array().map(NodeId))?,
+    })
 }
 
 pub(super) fn place_message(class: Class, rule: Option<PlacementRule>) -> String {

@@ -14,8 +14,8 @@ use super::coverage::read_coverage;
 use super::document::{read_changes, read_choices};
 use super::erasure::{read_erase, read_erased};
 use super::hold::{read_hold, read_release};
-use super::placement::read_place;
-use super::retention::{read_expire, read_retire};
+use super::placement::{read_assign, read_place};
+use super::retention::{read_ranges, read_retire};
 use super::roles::read_role;
 use super::storage_policy::read_storage;
 use super::tables::read_table;
@@ -94,9 +94,11 @@ fn read_op(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
         kind::HOLD => read_hold(fields)?,
         kind::RELEASE => read_release(fields)?,
         kind::RETIRE => read_retire(fields)?,
-        kind::EXPIRE => read_expire(fields)?,
+        kind::EXPIRE => Op::Expire { ranges: read_ranges(fields)? },
+        kind::ACCEPT_LOSS => Op::AcceptLoss { ranges: read_ranges(fields)? },
         kind::STORAGE => read_storage(fields)?,
         kind::PLACE => read_place(fields)?,
+        kind::ASSIGN => read_assign(fields)?,
         step @ (kind::SEARCH | kind::SEARCHED | kind::UNREACHED | kind::CLEANED) => read_coverage(step, fields)?,
         step @ (kind::FILES | kind::MENTIONS | kind::LATE_FILTER) => read_coverage(step, fields)?,
         step @ (kind::TABLE | kind::TABLE_SEARCHED | kind::TABLE_CLEANED | kind::TABLE_FORGET) => {

@@ -21,7 +21,7 @@ use crate::shared_map::SharedMap;
 /// A retention mark: (log, class, blocks). No node retains the bodies of blocks below `blocks`.
 pub type Mark = (LogId, Class, u64);
 
-/// Bodies that have expired although earlier ones of their log stay.
+/// Bodies that have expired or are lost, although earlier ones of their log may stay.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExpiredRange {
     pub log: LogId,
@@ -114,8 +114,8 @@ pub(super) fn push_retire(fields: &mut RecordBuilder, positions: &[Mark]) {
     fields.push("control.marks", Value::Bytes(&out));
 }
 
-pub(super) fn push_expire(fields: &mut RecordBuilder, ranges: &[ExpiredRange]) {
-    fields.push("control.kind", Value::Str(kind::EXPIRE));
+pub(super) fn push_ranges(fields: &mut RecordBuilder, kind: &str, ranges: &[ExpiredRange]) {
+    fields.push("control.kind", Value::Str(kind));
     let mut out = Vec::with_capacity(ranges.len() * 56);
     for range in ranges {
         pack_mark(&(range.log, range.class, range.seqs.start), &mut out);
@@ -128,12 +128,12 @@ pub(super) fn read_retire(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
     Ok(Op::Retire { positions: unpack(fields.bytes("control.marks")?, unpack_mark)? })
 }
 
-pub(super) fn read_expire(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
+pub(super) fn read_ranges(fields: &Fields<'_, '_>) -> Result<Vec<ExpiredRange>, ReadError> {
     let unpack_range = |reader: &mut Reader<'_>| {
         let (log, class, start) = unpack_mark(reader)?;
         Some(ExpiredRange { log, class, seqs: start..reader.varint()? })
     };
-    Ok(Op::Expire { ranges: unpack(fields.bytes("control.ranges")?, unpack_range)? })
+    unpack(fields.bytes("control.ranges")?, unpack_range)
 }
 
 fn pack_mark((log, class, blocks): &Mark, out: &mut Vec<u8>) {

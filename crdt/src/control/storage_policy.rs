@@ -23,6 +23,9 @@ pub struct StoragePolicy {
     pub max_age_ms: BTreeMap<Class, u64>,
     /// The classes of which it deletes bodies to limit their size or to free disk space.
     pub size_limited: ClassSet,
+    /// The placed classes of which it deletes bodies to free disk space. They are not among `size_limited`: that is a last
+    /// resort, so it still holds them for others, and placement moves them away before the disk is that full.
+    pub frees_disk: ClassSet,
     /// A digest of its rules that keep some events longer; 0 if it has none.
     pub keep_rules: u32,
     /// Whether it drops its own bodies once another member holds them.
@@ -46,8 +49,8 @@ impl StoragePolicy {
         self.prunes_headers |= earlier.prunes_headers;
     }
 
-    /// Whether events that are no newer than `last` have expired.
-    fn has_expired(&self, class: Class, last: Timestamp, now: Timestamp) -> bool {
+    /// Whether events that are no newer than `last` have expired, unless a keep rule or a hold protects them.
+    pub fn has_expired(&self, class: Class, last: Timestamp, now: Timestamp) -> bool {
         let age_ms = self.max_age_ms.get(&class).and_then(|age| i64::try_from(*age).ok());
         age_ms.is_some_and(|age_ms| last < now.plus_millis(-age_ms))
     }
@@ -65,10 +68,15 @@ impl StoragePolicy {
 
     /// Whether bodies of this class stay until they expire, however many there are.
     pub fn has_room_for(&self, class: Class) -> bool {
+        self.keeps_copies(class) && !self.frees_disk.has(class)
+    }
+
+    /// Whether other members' bodies of this class stay with it until they expire, or its disk is nearly full.
+    pub fn keeps_copies(&self, class: Class) -> bool {
         self.keeps_own(class) && !self.limits_peers
     }
 
-    /// Whether the member's own bodies of this class stay with it until they expire.
+    /// The same for the member's own bodies.
     pub fn keeps_own(&self, class: Class) -> bool {
         !self.size_limited.has(class) && !self.relies_on_copies
     }
@@ -76,7 +84,7 @@ impl StoragePolicy {
     /// Whether placement may assign other members' bodies of this class to it.
     pub fn keeps_for_others(&self, class: Class) -> bool {
         // Without their headers, it could not receive bodies again.
-        self.offered.has(class) && self.has_room_for(class) && !self.prunes_headers
+        self.offered.has(class) && self.keeps_copies(class) && !self.prunes_headers
     }
 }
 
@@ -106,6 +114,18 @@ impl Control {
     /// Returns what a node has declared. Nodes of earlier releases declare nothing.
     pub fn storage_policy(&self, node: &NodeId) -> Option<&StoragePolicy> {
         self.evidence().storage_policies.0.get(node).map(|declared| &declared.policy)
+    }
+
+    /// Whether a keep rule of `policy`, or a legal hold, may protect events of a class beyond their age.
+    pub fn may_protect(&self, policy: &StoragePolicy, class: Class) -> bool {
+        policy.keep_rules != 0 || self.holds().active().any(|hold| hold.classes.has(class))
+    }
+
+    /// Returns the policy that gives an author's events of a class their age: the author's, or else that of the node `me`.
+    /// Older events that no member holds have expired, even if no mark says so yet.
+    pub fn ageing_policy(&self, me: &NodeId, author: &NodeId, class: Class) -> Option<&StoragePolicy> {
+        let mut policies = [author, me].into_iter().filter_map(|node| self.storage_policy(node));
+        policies.find(|policy| policy.max_age_ms.contains_key(&class))
     }
 
     /// Whether a node has ever declared that it prunes headers.
@@ -147,7 +167,7 @@ impl Control {
 
     fn is_any_member_size_limited(&self) -> bool {
         let mut policies = self.active_members().filter_map(|member| self.storage_policy(member));
-        policies.any(|policy| !policy.size_limited.is_empty())
+        policies.any(|policy| !policy.size_limited.union(policy.frees_disk).is_empty())
     }
 
     /// Returns the other members that may hold unexpired events among those that a node has deleted.
@@ -253,6 +273,9 @@ pub(super) fn push_storage(fields: &mut RecordBuilder, version: u32, policy: &St
     if !policy.site.is_empty() {
         fields.push("control.site", Value::Str(&policy.site));
     }
+    if !policy.frees_disk.is_empty() {
+        fields.push("control.frees_disk", Value::Int(i64::from(policy.frees_disk.0)));
+    }
     if !policy.offered.is_empty() {
         fields.push("control.offered", Value::Int(i64::from(policy.offered.0)));
     }
@@ -262,16 +285,18 @@ pub(super) fn read_storage(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
     let small = |name| u32::try_from(fields.count(name)?).map_err(|_| ReadError::Malformed);
     let age = |reader: &mut Reader<'_>| Some((Class::from_number(reader.u8()?)?, reader.varint()?));
     let optional = |name| if fields.has(name) { small(name) } else { Ok(0) };
+    let class_set = |name| u8::try_from(optional(name)?).map(ClassSet).map_err(|_| ReadError::Malformed);
     let site = if fields.has("control.site") { fields.text("control.site")? } else { "" };
     let policy = StoragePolicy {
         max_age_ms: unpack(fields.bytes("control.ages")?, age)?.into_iter().collect(),
         size_limited: fields.classes()?,
+        frees_disk: class_set("control.frees_disk")?,
         keep_rules: small("control.keep_rules")?,
         relies_on_copies: small("control.relies_on_copies")? != 0,
         prunes_headers: small("control.prunes_headers").is_ok_and(|flag| flag != 0),
         limits_peers: optional("control.limits_peers")? != 0,
         site: site.to_owned(),
-        offered: ClassSet(u8::try_from(optional("control.offered")?).map_err(|_| ReadError::Malformed)?),
+        offered: class_set("control.offered")?,
         may_quarantine: optional("control.may_quarantine")? != 0,
     };
     Ok(Op::Storage { version: small("control.version")?, policy })

@@ -262,6 +262,19 @@ pub enum Op {
         /// `None` keeps them everywhere.
         rule: Option<PlacementRule>,
     },
+    /// Chooses other holders for an author's bodies of a class than the ring does.
+    Assign {
+        class: Class,
+        author: NodeId,
+        /// Counts the changes for this class and author. The highest wins.
+        version: u32,
+        holders: Vec<NodeId>,
+    },
+    /// States that no member holds these bodies, and that an administrator has accepted their loss.
+    AcceptLoss {
+        /// Sorted by log, class and seq.
+        ranges: Vec<ExpiredRange>,
+    },
     /// Records a step towards reaching all events of an erasure request.
     Coverage { request: RequestId, step: CoverageStep },
     /// Records a step concerning the table of the lake that has this id.

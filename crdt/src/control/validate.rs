@@ -11,7 +11,7 @@ use super::cold_storage::check_cold_objects;
 use super::document::{check_changes, check_choices};
 use super::erasure::{check_erase, check_erased};
 use super::hold::check_hold;
-use super::placement::check_place;
+use super::placement::{check_assign, check_place};
 use super::retention::{check_expire, check_retire};
 use super::roles::check_role;
 use super::storage_policy::check_storage;
@@ -60,9 +60,10 @@ pub(super) fn check_op(op: &Op) -> Result<(), ControlError> {
         Op::Erased { destroyed, absent, held, .. } => check_erased([*destroyed, *absent, *held]),
         Op::Hold { name, filter, reason, .. } => check_hold(name, filter, reason),
         Op::Retire { positions } => check_retire(positions),
-        Op::Expire { ranges } => check_expire(ranges),
+        Op::Expire { ranges } | Op::AcceptLoss { ranges } => check_expire(ranges),
         Op::Storage { policy, .. } => check_storage(policy),
         Op::Place { class, rule, .. } => check_place(*class, *rule),
+        Op::Assign { class, holders, .. } => check_assign(*class, holders),
         Op::Coverage { step, .. } => step.check(),
         Op::Table { table, step } => step.check(table),
         Op::ColdObjects { objects } | Op::ReplaceObjects { objects } => check_cold_objects(objects),

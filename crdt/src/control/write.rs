@@ -37,9 +37,13 @@
 //! - `member.storage`: which bodies the author keeps. Fields: `control.version`, `control.ages`, `control.class_set` and
 //!   `control.classes` (those with a size limit), `control.keep_rules` (a digest, or 0), `control.relies_on_copies` (0
 //!   or 1), `control.site`?, `control.limits_peers`? (1), `control.prunes_headers`? (1), `control.offered`? (the set
-//!   of classes that it keeps for others, as a number)
+//!   of classes that it keeps for others, as a number), `control.frees_disk`? (the set of placed classes of which it
+//!   deletes the oldest bodies while its disk is nearly full)
 //! - `placement.set`: on how many members a class is kept. Fields: `control.class`, `control.version`, `control.copies`
 //!   (0 for everywhere), and otherwise `control.across_sites` (0 or 1) and `control.restore_after_ms`
+//! - `placement.assign`: who keeps a class of one author's logs. Fields: `control.class`, `control.author` (32 bytes),
+//!   `control.version`, `control.holders` (2 to 16 different keys, 32 bytes each)
+//! - `loss.accept`: no member holds the bodies in these ranges of any logs. Fields: `control.ranges`
 //! - `erasure.search`: every member must add its matching events to `control.request`. Fields: `control.filter` (a
 //!   reference to the encrypted filter), `control.class_set`, `control.classes`
 //! - `erasure.searched`: the author has done so. Fields: `control.request`, `control.extent` (`none`, `first`, `second`,
@@ -82,8 +86,8 @@
 //!
 //! # Constraints
 //!
-//! - Marks and ranges ascend by log and class, and are never of class control. They and the objects of `archive.list`
-//!   name only their author's logs.
+//! - Marks and ranges ascend by log and class, and are never of class control. Those of retention, and the objects of
+//!   `archive.list`, name only their author's logs.
 //! - A fork record has both complete signed headers, the one with the lower hash first.
 //! - `control.versions` has 32 bytes per document, in order: the hash of the version's last change, or zeros to disable
 //!   the document.
@@ -101,8 +105,8 @@ use super::cold_storage::push_cold_objects;
 use super::document::{named, push_changes, push_choices};
 use super::erasure::{self, push_erase, push_erased};
 use super::hold::{push_hold, push_release};
-use super::placement::{place_message, push_place};
-use super::retention::{push_expire, push_retire};
+use super::placement::{place_message, push_assign, push_place};
+use super::retention::{push_ranges, push_retire};
 use super::roles::push_role;
 use super::storage_policy::push_storage;
 use super::{Adopted, ControlError, ControlRecord, Op, Profile, Role, Scope, validate};
@@ -146,6 +150,8 @@ pub(super) mod kind {
     pub(in crate::control) const EXPIRE: &str = "retention.expire";
     pub(in crate::control) const STORAGE: &str = "member.storage";
     pub(in crate::control) const PLACE: &str = "placement.set";
+    pub(in crate::control) const ASSIGN: &str = "placement.assign";
+    pub(in crate::control) const ACCEPT_LOSS: &str = "loss.accept";
     pub(in crate::control) const SEARCH: &str = "erasure.search";
     pub(in crate::control) const SEARCHED: &str = "erasure.searched";
     pub(in crate::control) const UNREACHED: &str = "erasure.unreached";
@@ -239,9 +245,11 @@ fn push_op(fields: &mut RecordBuilder, op: &Op) {
         Op::Hold { .. } => push_hold(fields, op),
         Op::Release { id } => push_release(fields, id),
         Op::Retire { positions } => push_retire(fields, positions),
-        Op::Expire { ranges } => push_expire(fields, ranges),
+        Op::Expire { ranges } => push_ranges(fields, kind::EXPIRE, ranges),
+        Op::AcceptLoss { ranges } => push_ranges(fields, kind::ACCEPT_LOSS, ranges),
         Op::Storage { version, policy } => push_storage(fields, *version, policy),
         Op::Place { class, version, rule } => push_place(fields, *class, *version, *rule),
+        Op::Assign { class, author, version, holders } => push_assign(fields, *class, author, *version, holders),
         Op::Coverage { request, step } => step.push(fields, request),
         Op::Table { table, step } => step.push(fields, table),
         Op::ColdObjects { objects } => push_cold_objects(fields, kind::COLD_OBJECTS, objects),
@@ -301,6 +309,8 @@ pub(super) fn message(op: &Op) -> String {
         Op::Expire { ranges } => format!("{} ranges of blocks have expired", ranges.len()),
         Op::Storage { .. } => "declares which events it keeps".to_owned(),
         Op::Place { class, rule, .. } => place_message(*class, *rule),
+        Op::Assign { class, author, .. } => format!("the {class} of {author} get other holders"),
+        Op::AcceptLoss { ranges } => format!("the loss of {} ranges of blocks is accepted", ranges.len()),
         Op::Coverage { request, step } => step.message(request),
         Op::Table { table, step } => step.message(table),
         Op::Checkpoint { positions } => format!("checkpoint of {} logs", positions.len()),

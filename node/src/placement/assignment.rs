@@ -53,6 +53,35 @@ impl Assignment {
         assignment
     }
 
+    /// Gives each author the holders that it was `moved_to`, if they meet the rule as well as those of the ring.
+    pub(super) fn apply_moves<'m>(&mut self, moved_to: impl Fn(&NodeId) -> Option<&'m [NodeId]>) {
+        let positions: BTreeMap<NodeId, usize> = self.ring.iter().enumerate().map(|(at, it)| (it.node, at)).collect();
+        for author in 0..self.ring.len() {
+            let Some(moved) = moved_to(&self.ring[author].node) else { continue };
+            let holders: Option<Vec<usize>> = moved.iter().map(|node| positions.get(node).copied()).collect();
+            if let Some(holders) = holders.filter(|holders| self.may_replace(author, holders)) {
+                self.holders[author] = holders;
+            }
+        }
+    }
+
+    /// Whether these holders are as good for an author as its present ones.
+    pub(super) fn may_replace(&self, author: usize, holders: &[usize]) -> bool {
+        let present = &self.holders[author];
+        let sites = |all: &[usize]| (0..all.len()).filter(|n| !self.shares_site(all[*n], &all[..*n])).count();
+        let can_keep =
+            |at: &usize| if *at == author { self.ring[*at].keeps_own } else { self.ring[*at].keeps_for_others };
+        holders.len() == present.len()
+            && holders.iter().all(can_keep)
+            && holders.contains(&author) == self.ring[author].keeps_own
+            && sites(holders) >= sites(present)
+    }
+
+    /// Returns each participant with its holders, in the order of their positions. That order is the same for all classes.
+    pub(super) fn by_position(&self) -> impl Iterator<Item = (&Participant, &[usize])> {
+        self.ring.iter().zip(self.holders.iter().map(Vec::as_slice))
+    }
+
     /// Returns the holders, with one more for each that is `silent`. Nobody else's share changes, so nodes that
     /// disagree about who is silent differ only in these stand-ins.
     pub fn holders(&self, silent: &BTreeSet<NodeId>) -> Holders {
@@ -195,11 +224,11 @@ impl<'a> Round<'a> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
 
     /// Returns members at these sites. The seed decides their order on the ring.
-    fn members(seed: u32, sites: &[&str]) -> Vec<Participant> {
+    pub(in crate::placement) fn members(seed: u32, sites: &[&str]) -> Vec<Participant> {
         let member = |(number, site): (u32, &&str)| Participant {
             node: NodeId(Hash::of("test", &[seed.to_le_bytes(), number.to_le_bytes()].concat()).0),
             site: (*site).to_owned(),
@@ -270,6 +299,32 @@ mod tests {
         let members = members(1, &["a", "a", "a"]);
         assert!(holders(&members, 2).of.values().all(|all| all.len() == 2));
         assert!(holders(&members, 5).of.values().all(|all| all.len() == 3));
+    }
+
+    #[test]
+    fn a_move_counts_only_if_it_meets_the_rule() {
+        let mut members = members(1, &["a", "a", "b", "b", "c"]);
+        members[4].keeps_for_others = false;
+        let [author, neighbour, first, second, limited] = std::array::from_fn(|n| members[n].node);
+        let after = |moved: &[NodeId]| {
+            let mut assignment = Assignment::new(members.clone(), 2);
+            assignment.apply_moves(|of| (*of == author).then_some(moved));
+            assignment.holders(&BTreeSet::new()).of[&author].clone()
+        };
+        for good in [[author, first], [author, second]] {
+            assert_eq!(after(&good), good);
+        }
+        let unknown = NodeId([9; 32]);
+        let bad: [&[NodeId]; 5] = [
+            &[author, neighbour],
+            &[author, limited],
+            &[author, unknown],
+            &[neighbour, first],
+            &[author, first, second],
+        ];
+        for moved in bad {
+            assert_eq!(after(moved), holders(&members, 2).of[&author]);
+        }
     }
 
     #[test]

@@ -4,7 +4,7 @@
 //!
 //! 1. The node marks the bodies as leaving. From then on it confirms them to nobody.
 //! 2. It asks the keepers. Each confirms only if it holds them all durably, has not marked any, and has no setting that
-//!    deletes them without asking.
+//!    deletes them without asking while its disk has room.
 //! 3. If all confirm, it drops the bodies. Otherwise it removes the mark.
 //!
 //! Of all the nodes that drop a body, one marked it last. That node's keepers confirmed later still, so they are not
@@ -137,10 +137,10 @@ impl Node {
         Some(BTreeMap::from([(keeper, link)]))
     }
 
-    /// Whether a member has declared nothing that deletes an author's bodies before they expire.
+    /// Whether a member has declared nothing that deletes an author's bodies while it has room and they have not expired.
     fn declares_keeping(&self, member: &NodeId, author: &NodeId, class: Class) -> bool {
         let policy = self.control.storage_policy(member);
-        policy.is_none_or(|policy| if member == author { policy.keeps_own(class) } else { policy.has_room_for(class) })
+        policy.is_none_or(|policy| if member == author { policy.keeps_own(class) } else { policy.keeps_copies(class) })
     }
 
     /// Starts the handovers that the shell has chosen from the surplus, and sees to those under way.

@@ -2,9 +2,11 @@
 //!
 //! A placement rule gives each author's bodies a few holders ([`assignment`]). This node fetches what it is assigned,
 //! and hands over the rest ([`handover`]). A node with local limits is assigned nothing; it fetches everything, and hands
-//! over the oldest. Bodies that are wanted again after they were dropped become missing ([`reopening`]).
+//! over the oldest. Bodies that are wanted again after they were dropped become missing ([`reopening`]). Copies
+//! move away from members that hold much more than their share ([`balance`]).
 
 mod assignment;
+mod balance;
 mod handover;
 mod reopening;
 
@@ -18,6 +20,7 @@ use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, LogId, NodeId};
 
 pub use self::assignment::{Assignment, Participant};
+pub use self::balance::{DiskUse, balancing_moves};
 pub use self::handover::BodyRanges;
 pub(crate) use self::handover::Handovers;
 pub(crate) use self::reopening::Reopening;
@@ -50,8 +53,18 @@ pub struct HolderState {
     pub node: NodeId,
     /// Whether it has been silent for so long that its copies no longer count.
     pub is_silent: bool,
-    /// The seqs at which it is not known to hold the body, by log. They may include blocks without a body of the class.
-    pub lacks: BTreeMap<LogId, Ranges>,
+    pub lacks: BTreeMap<LogId, Lack>,
+}
+
+/// What a holder lacks of one log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Lack {
+    /// The seqs at which it is not known to hold the body. They may include blocks without a body of the class.
+    pub seqs: Ranges,
+    /// Those of them at which no other member is known to hold it either.
+    pub unheld: Ranges,
+    /// Below this seq, it has deleted them on purpose.
+    pub settled: u64,
 }
 
 /// Why placement has left a node without bodies that it has not dropped.
@@ -94,14 +107,22 @@ fn participants(control: &Control, class: Class, rule: PlacementRule) -> Vec<Par
     control.members().keys().map(participant).collect()
 }
 
+fn assignment(control: &Control, class: Class, rule: PlacementRule) -> Assignment {
+    let mut assignment = Assignment::new(participants(control, class, rule), usize::from(rule.copies));
+    assignment.apply_moves(|author| control.moved_to(class, author));
+    assignment
+}
+
 impl Node {
     /// Computes the holders from the control records.
     pub(crate) fn assign_holders(&mut self) {
         let place = |(class, rule): (Class, PlacementRule)| {
-            let assignment = Assignment::new(participants(&self.control, class, rule), usize::from(rule.copies));
+            let assignment = assignment(&self.control, class, rule);
             (class, PlacedClass { rule, assignment, silent: self.silent_members(rule) })
         };
         self.placed.classes = self.control.placement_rules().map(place).collect();
+        // A new member or holder would otherwise wait for bodies that have expired here.
+        self.retiring.end_pause();
         self.report_placement();
     }
 
@@ -145,7 +166,7 @@ impl Node {
     }
 
     /// Returns the holders of an author's bodies, or none if the class is kept everywhere.
-    fn holders(&self, author: &NodeId, class: Class) -> &[NodeId] {
+    pub(crate) fn holders(&self, author: &NodeId, class: Class) -> &[NodeId] {
         let holders = self.gossip.placement().0.get(&class).and_then(|holders| holders.of.get(author));
         holders.map_or(&[], Vec::as_slice)
     }
@@ -154,27 +175,47 @@ impl Node {
         self.placed.classes.get(&class).is_some_and(|placed| placed.silent.contains(member))
     }
 
-    /// Returns the holders of an author's bodies, each with what it lacks by its last report. Bodies that have expired
-    /// or are in cold storage need no holder.
+    /// Returns the holders of an author's bodies, each with what it lacks by its last report. Bodies that are marked as
+    /// expired, are in cold storage or whose loss is accepted need no holder.
     pub fn holder_states(&self, author: &NodeId, class: Class) -> Vec<HolderState> {
         let state = |holder: &NodeId| {
-            let lacks = self.holdings.logs_of(author).map(|log| (*log, self.lacked_by(holder, log, class)));
-            let lacks = lacks.filter(|(_, seqs)| !seqs.is_empty()).collect();
+            let logs = self.holdings.logs_of(author);
+            let lacks = logs.filter_map(|log| Some((*log, self.lacked_by(holder, log, class)?))).collect();
             HolderState { node: *holder, is_silent: self.is_silent(holder, class), lacks }
         };
         self.holders(author, class).iter().map(state).collect()
     }
 
-    fn lacked_by(&self, holder: &NodeId, log: &LogId, class: Class) -> Ranges {
-        let has_age_rule = self.control.storage_policy(holder).is_some_and(|it| it.max_age_ms.contains_key(&class));
-        // Nodes apply the same age rule at different moments.
-        let (held, aged) = match *holder == self.log().node {
-            true => (self.held(log, class), self.holdings.floor(log, class)),
-            false => (self.gossip.bodies_with(holder, log, class), self.gossip.dropped_below(holder, log, class)),
+    fn lacked_by(&self, holder: &NodeId, log: &LogId, class: Class) -> Option<Lack> {
+        let (floor, settled) = match *holder == self.log().node {
+            true => (self.holdings.floor(log, class), self.gossip.settled_here(log, class)),
+            false => (self.gossip.dropped_below(holder, log, class), self.gossip.settled_with(holder, log, class)),
         };
-        let live = if has_age_rule { aged } else { 0 }..self.counted_blocks(log);
-        let needless = ranges::union(&self.expired(log, class), &self.control.archived(log, class));
-        ranges::subtract(&ranges::normalise(vec![live]), &ranges::union(&held, &needless))
+        // Nodes apply the same age rule at different moments.
+        let policy = self.control.storage_policy(holder);
+        let has_aged_floor = policy.is_some_and(|it| it.max_age_ms.contains_key(&class) && !it.frees_disk.has(class));
+        let live = if has_aged_floor { floor } else { 0 }..self.counted_blocks(log);
+        let mut seqs = ranges::subtract(&ranges::normalise(vec![live]), &self.held_by(holder, log, class));
+        for needless in
+            [&self.expired(log, class)[..], &self.control.archived(log, class), self.control.lost(log, class)]
+        {
+            seqs = ranges::subtract(&seqs, needless);
+        }
+        if seqs.is_empty() {
+            return None;
+        }
+        let mut unheld = seqs.clone();
+        for member in self.control.active_members() {
+            unheld = ranges::subtract(&unheld, &self.held_by(member, log, class));
+            if unheld.is_empty() {
+                break;
+            }
+        }
+        Some(Lack { seqs, unheld, settled })
+    }
+
+    fn held_by(&self, member: &NodeId, log: &LogId, class: Class) -> Ranges {
+        if *member == self.log().node { self.held(log, class) } else { self.gossip.bodies_with(member, log, class) }
     }
 
     /// Returns the seqs at which the body of a class is durable here, if the block has one.

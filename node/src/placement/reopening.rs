@@ -30,8 +30,8 @@ impl Node {
     /// Whether this node would fetch other members' bodies again if it had dropped them early.
     pub fn wants_back(&self, log: &LogId, class: Class) -> bool {
         let me = self.log().node;
-        let has_room = self.control.storage_policy(&me).is_none_or(|policy| policy.has_room_for(class));
-        let is_unlimited = has_room && !self.config.limits_peers() && !self.control.prunes_headers(&me);
+        let keeps_copies = self.control.storage_policy(&me).is_none_or(|policy| policy.keeps_copies(class));
+        let is_unlimited = keeps_copies && !self.config.limits_peers() && !self.control.prunes_headers(&me);
         // A node that has left keeps the logs of its former cluster, which nobody sends it any more.
         let is_of_member = self.control.member(&log.node).is_some();
         is_unlimited && is_of_member && log.node != me && self.gossip.fetches(&log.node).has(class)

@@ -8,13 +8,13 @@ use vigil_tests::{Cluster, Release, Site, dated_events, test_each_release};
 use super::{COUNT, EDGE, ask, count, events, metric, send_in_turns, wait_for, wait_until_held, whole, without_holder};
 use crate::damaged_files::{Spot, command, files_of, flip, ingest, stop_flushed};
 
-fn signal(site: &Site, name: &str) {
+pub(crate) fn signal(site: &Site, name: &str) {
     let status = Command::new("kill").args([name, &site.node().pid().to_string()]).status();
     assert!(status.expect("kill exists").success());
 }
 
 /// Stops a process, and waits until all its threads have noticed.
-fn freeze(site: &Site) {
+pub(crate) fn freeze(site: &Site) {
     signal(site, "-STOP");
     let is_stopped = |thread: std::fs::DirEntry| {
         std::fs::read_to_string(thread.path().join("status")).is_ok_and(|status| status.contains("State:\tT"))

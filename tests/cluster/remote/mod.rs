@@ -1,6 +1,6 @@
 //! Tests that a node which lacks events answers like one that holds them all.
 
-mod failures;
+pub(crate) mod failures;
 mod front_ends;
 mod full_node;
 mod load_balancer;

@@ -18,7 +18,7 @@ pub(crate) struct Envelope {
     /// before the query.
     pub(crate) as_of: AsOf,
     /// False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the
-    /// members in `missing` may hold more.
+    /// members in `missing` may hold more. Entries of the kind `lost` name a recorded gap, and leave it true.
     pub(crate) complete: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) partial_reason: Option<String>,
@@ -90,7 +90,7 @@ impl Envelope {
         let hints = hints.iter().map(|hint| mask_secrets(hint).into_owned()).collect();
         let envelope = Envelope {
             as_of: AsOf { frontier: frontier.to_hex(), local_seq, time: as_of.to_string() },
-            complete: complete && missing.is_empty(),
+            complete: complete && missing.iter().all(Missing::is_accepted_loss),
             partial_reason,
             missing,
             answered_by,

@@ -31,6 +31,7 @@ impl Deadline {
 
     /// Awaits `work`, and drops it at the deadline.
     pub(crate) async fn limit<T>(self, work: impl Future<Output = T>) -> Result<T, Failure> {
+        let work = vigil_backend::requester::waiting_until(self.at, work);
         tokio::time::timeout_at(self.at, work).await.map_err(|_| Failure::QueryTimeout(self.time_limit))
     }
 }

@@ -192,7 +192,7 @@ impl Follower {
         let mut skipped = 0;
         for missing in &page.missing {
             let is_gap = matches!(missing.kind, MissingKind::NoHolder | MissingKind::Archived | MissingKind::Deleted);
-            if is_gap && self.writer.format.reports_gaps() {
+            if (is_gap || missing.is_accepted_loss()) && self.writer.format.reports_gaps() {
                 skipped += missing.behind_events.unwrap_or(0).max(1);
             } else if missing.kind == MissingKind::NoHolder {
                 return Err(incomplete(&format!("no member answered for the events of {}", missing.node), NO_HOLDER));

@@ -27,7 +27,7 @@ pub(super) fn page(id: TraceId, loaded: LoadedTrace, first: usize, limit: usize)
         error_count: spans.iter().filter(|span| span.status == Status::Error).count(),
         services: services.into_iter().map(str::to_owned).collect(),
         missing_parents: count(&trace, Parent::Missing),
-        complete: missing.is_empty() && partial_reason.is_none(),
+        complete: missing.iter().all(|missing| missing.is_accepted_loss()) && partial_reason.is_none(),
         missing,
         warnings: partial_reason.into_iter().chain(warnings(&trace)).collect(),
         spans: on_page.map(|(span, place)| shown_span(span, *place, start)).collect(),

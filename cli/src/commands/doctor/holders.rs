@@ -11,7 +11,7 @@ use crate::output::relative_time;
 
 const CHECK: &str = "remote queries";
 const FIX: &str = "start, repair or upgrade a member that holds these events; if none is left, `vigil import` brings \
-    them back from a native export";
+    them back from a native export, or `vigil placement accept-loss` records the gap";
 
 /// The part of the response to `POST /v1/sync` that matters here.
 #[derive(Deserialize)]

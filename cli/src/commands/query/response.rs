@@ -51,7 +51,7 @@ impl Answer {
     /// Returns one line per reason why rows may be missing. Empty if the result is complete.
     pub(crate) fn doubts(&self) -> Vec<String> {
         let now = relative_time::now();
-        let missing = self.missing.iter().map(|missing| sentence(missing, now));
+        let missing = self.missing.iter().filter(|it| !it.is_accepted_loss()).map(|missing| sentence(missing, now));
         let problems = self.problems.iter().map(|why| plain(why).into_owned());
         let mut doubts: Vec<String> = self.partial_reason.iter().cloned().chain(missing).chain(problems).collect();
         let unnamed = self.problem_count.saturating_sub(self.problems.len() as u64);
@@ -66,7 +66,9 @@ impl Answer {
 
     /// Returns the warnings and hints to show with the rows, one per line.
     pub(crate) fn notes(&self) -> Vec<String> {
-        self.doubts().into_iter().chain(self.hints.iter().map(|hint| format!("hint: {hint}"))).collect()
+        let lost = self.missing.iter().filter(|missing| missing.is_accepted_loss());
+        let gaps = lost.map(|lost| format!("gap: {}", sentence(lost, relative_time::now())));
+        self.doubts().into_iter().chain(gaps).chain(self.hints.iter().map(|hint| format!("hint: {hint}"))).collect()
     }
 
     /// Formats the plan and the cost, if they were requested.

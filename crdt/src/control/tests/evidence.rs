@@ -70,11 +70,17 @@ fn placed(copies: u8) -> crate::control::PlacementRule {
     crate::control::PlacementRule { copies, across_sites: true, restore_after_ms: 60_000 }
 }
 
+fn assign(version: u32, holder: u8) -> Op {
+    let [author, holder] = [1, holder].map(|byte| vigil_model::NodeId([byte; 32]));
+    Op::Assign { class: Class::Logs, author, version, holders: vec![author, holder] }
+}
+
 fn limited_policy(relies_on_copies: bool) -> StoragePolicy {
     let size_limited = ClassSet::one(Class::Logs);
     StoragePolicy {
         max_age_ms: [(Class::Logs, 86_400_000)].into(),
         size_limited,
+        frees_disk: ClassSet::one(Class::Traces),
         keep_rules: 7,
         relies_on_copies,
         prunes_headers: false,
@@ -119,6 +125,8 @@ pub(super) fn samples() -> Vec<Op> {
         Op::Storage { version: 2, policy: limited_policy(true) },
         Op::Place { class: Class::Logs, version: 1, rule: None },
         Op::Place { class: Class::Traces, version: 2, rule: Some(placed(3)) },
+        assign(1, 2),
+        Op::AcceptLoss { ranges: vec![ExpiredRange { log: log(2, 0), class: Class::Logs, seqs: 4..900 }] },
         Op::erase_nothing(request(2), "case 2"),
         coverage(1, CoverageStep::Search(Search { filter: ") encrypted".to_owned(), classes: ClassSet::ALL })),
         coverage(1, CoverageStep::Searched { extent: Some(Extent::Second), removed: Vec::new() }),
@@ -199,6 +207,12 @@ pub(super) fn any_evidence() -> impl Strategy<Value = Op> {
             Op::Expire { ranges: vec![ExpiredRange { log, class: Class::Logs, seqs: start..start + 3 }] }
         }),
         1 => (1..3u32, proptest::option::of(2..4u8)).prop_map(|(version, copies)| Op::Place { class: Class::Logs, version, rule: copies.map(placed) }),
+        1 => prop_oneof![
+            (1..3u32, 2..4u8).prop_map(|(version, holder)| assign(version, holder)),
+            (any_log(), 0..9u64).prop_map(|(log, start)| {
+                Op::AcceptLoss { ranges: vec![ExpiredRange { log, class: Class::Logs, seqs: start..start + 3 }] }
+            }),
+        ],
         1 => (1..3u32, any::<bool>()).prop_map(|(version, relies)| Op::Storage { version, policy: limited_policy(relies) }),
         2 => (0..2u8, any_coverage_step()).prop_map(|(id, step)| coverage(id, step)),
         2 => any_table_step().prop_map(table),

@@ -146,7 +146,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let lake = LakeSubsystem(parts.lake.clone());
     let language_model = LanguageModel::new(foundation);
     let membership = Membership::new(foundation, parts.copies.clone())?;
-    let placement = PlacementService::new(foundation);
+    let placement = PlacementService::new(foundation, parts.retention.clone());
     let refill = Refill::new(foundation, verifier.auditor.tracker.clone(), parts.rocks.options().clone());
     let replication = Replication::new(foundation, parts.copies);
     let retention = Retention::new(foundation, parts.retention.clone(), last_sealed);

@@ -37,6 +37,7 @@ pub(super) fn peers(api: &mut Checker, peer: &Site) {
     api.refused("PUT /v1/placement/traces", json!({"copies": 1}), 400);
     api.refused("PUT /v1/placement/audit", json!({"copies": 2}), 400);
     api.get("/v1/placement");
+    api.call("POST /v1/placement/losses", json!({"dry_run": true}));
     api.call("DELETE /v1/placement/traces", NO_BODY);
     api.call("PUT /v1/peers/site-b/role", json!({"role": "full"}));
     api.call("POST /v1/peers/site-b/rename", json!({"name": "site-d"}));

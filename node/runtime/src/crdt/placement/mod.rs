@@ -1,26 +1,36 @@
 //! The placement subsystem: chooses the bodies to hand over, watches the copies, and serves API requests.
 //!
 //! The state machine decides who holds what, and drops nothing unconfirmed (`node/src/placement/`). This module adds
-//! what needs the store: the age and size of bodies, and the numberings of metrics.
+//! what needs the store: the age and size of bodies, and the numberings of metrics. It also asks the members about their
+//! disks, and about the bodies that this node lacks.
 
+mod balancing;
 mod choice;
+mod expired;
+mod losses;
 mod report;
 mod shortfalls;
+mod unheld;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use vigil_backend::{Boxed, ClusterFailure, FailureKind, Metrics, PlacementBackend, PlacementStatus, fail};
+use vigil_backend::{
+    Boxed, ClusterFailure, FailureKind, LossReport, LossRequest, Metrics, PlacementBackend, PlacementStatus, fail,
+};
 use vigil_crdt::control::PlacementRule;
 use vigil_crdt::{Dropped, LogStore};
 use vigil_model::{Class, ClassSet};
 use vigil_node::{BodyRanges, Node};
 use vigil_respond::MemberProblem;
 
+use self::balancing::{Balancing, Disk};
 use self::choice::Choice;
+use self::expired::ExpiredBodies;
 use self::report::{AuthorCopies, Reporter, Scope};
 use self::shortfalls::Shortfalls;
+use crate::base::calls::Calls;
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
@@ -32,7 +42,7 @@ use crate::base::task::blocking;
 use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 use crate::base::writing::admin::Admin;
 use crate::base::writing::message::CoreMessage;
-use crate::crdt::retention::inspect;
+use crate::crdt::retention::{RetentionTracker, inspect};
 
 /// Interval between passes while the disk is nearly full.
 const URGENT_PASS_EVERY: Duration = Duration::from_millis(250);
@@ -44,6 +54,11 @@ const CHECK_EVERY: Duration = Duration::from_secs(3);
 /// The classes that can be placed.
 const DATA: ClassSet = ClassSet::ALL.without(ClassSet::ALWAYS);
 
+/// Returns the classes whose bodies can expire or be lost.
+fn with_events() -> impl Iterator<Item = Class> {
+    Class::ALL.into_iter().filter(|class| *class != Class::Control)
+}
+
 #[derive(Clone)]
 pub(crate) struct PlacementService {
     store: Arc<dyn LogStore>,
@@ -51,6 +66,9 @@ pub(crate) struct PlacementService {
     rows: Arc<PeerRows>,
     admin: Admin,
     shared: Arc<Shared>,
+    calls: Calls,
+    retention: Arc<RetentionTracker>,
+    disk: Arc<Disk>,
     limits_peers: bool,
     /// `storage.peer_age`
     peer_age: Option<Duration>,
@@ -58,17 +76,23 @@ pub(crate) struct PlacementService {
 }
 
 impl PlacementService {
-    pub(crate) fn new(foundation: &Foundation) -> PlacementService {
-        PlacementService {
+    pub(crate) fn new(foundation: &Foundation, retention: Arc<RetentionTracker>) -> PlacementService {
+        let service = PlacementService {
             store: foundation.store.clone(),
             members: foundation.members.clone(),
             rows: foundation.rows.clone(),
             admin: foundation.admin.clone(),
             shared: foundation.shared.clone(),
+            calls: foundation.calls.clone(),
+            retention,
+            disk: Arc::new(Disk::new(&foundation.settings)),
             limits_peers: foundation.settings.storage.limits_peers(),
             peer_age: foundation.settings.storage.peer_age,
             shortfalls: Arc::default(),
-        }
+        };
+        service.serve_disk_use();
+        service.serve_holdings();
+        service
     }
 
     /// Proposes what should come back and what should go. Returns when to do so again.
@@ -82,7 +106,9 @@ impl PlacementService {
             let bodies = BodyRanges { log: self.store.log_id(number)?, class, seqs: dropped.early() };
             (!bodies.seqs.is_empty()).then_some(bodies)
         };
-        self.send(CoreMessage::Reopen(dropped.into_iter().filter_map(early).collect()));
+        if !self.is_close_to_free_disk() {
+            self.send(CoreMessage::Reopen(dropped.into_iter().filter_map(early).collect()));
+        }
 
         let Some((surplus, excess)) = self.inspect(|node| (node.surplus(), node.excess_bytes())) else {
             return Next::After(PASS_EVERY);
@@ -147,6 +173,9 @@ impl Subsystem for PlacementService {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         let plan = Plan::new("placement").wake_on(tasks.log_changes()).wake_on(tasks.control_changes());
         tasks.blocking_worker(plan.debounce(PASS_EVERY), Passes { service: self.clone(), next_check: Instant::now() });
+        tasks.worker(Plan::new("balancing").wake_on(tasks.control_changes()).long_rounds(), Balancing(self.clone()));
+        let plan = Plan::new("expired-bodies").wake_on(tasks.log_changes()).wake_on(tasks.control_changes());
+        tasks.worker(plan.debounce(expired::CHECK_EVERY), ExpiredBodies::new(self.clone()));
         Ok(())
     }
 
@@ -187,5 +216,9 @@ impl PlacementBackend for PlacementService {
         let admin = self.admin.clone();
         let op = self.members.snapshot().place(class, rule);
         Box::pin(async move { admin.change(op).await.map(drop) })
+    }
+
+    fn accept_loss(&self, request: LossRequest) -> Boxed<'static, Result<LossReport, ClusterFailure>> {
+        Box::pin(self.clone().settle_losses(request))
     }
 }

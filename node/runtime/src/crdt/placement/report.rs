@@ -1,22 +1,28 @@
 //! Describes who holds whose events, and why there are too few copies.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
+use std::time::Duration;
 
 use vigil_backend::{
     AuthorPlacement, ClassPlacement, CopyState, HolderStatus, MemberPlacement, PlacementStatus, Spread,
 };
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Control, PlacementRule, StoragePolicy};
+use vigil_model::ranges::{self, Ranges};
 use vigil_model::{BlockRef, Class, LogId, NodeId, Timestamp};
-use vigil_node::{HolderState, LAG_MAX_MS, Node};
+use vigil_node::{HolderState, LAG_MAX_MS, Lack, Node};
 
 use super::DATA;
 use crate::base::clock;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
+use crate::base::headers::sealed_before;
 
 /// Headers of one log that are read in search of a body that a holder lacks. Beyond this, it is taken to lack one.
 const HEADERS_MAX: usize = 4_096;
+/// How much earlier than this node's clock says a holder may delete an expired body.
+const CLOCK_SLACK: Duration = Duration::from_secs(5 * 60);
 
 /// Whose events a report is about.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -55,6 +61,35 @@ pub(super) struct AuthorCopies {
     pub(super) status: AuthorPlacement,
 }
 
+/// Which bodies of a class a holder should have.
+struct Need {
+    class: Class,
+    /// Its age rule deletes older bodies. `None` if it has none.
+    expired_before: Option<Timestamp>,
+    /// Whether a keep rule or a hold may protect some of those.
+    may_protect: bool,
+}
+
+impl Need {
+    fn of(control: &Control, holder: &NodeId, class: Class) -> Need {
+        let policy = control.storage_policy(holder);
+        let age = policy.and_then(|policy| policy.max_age_ms.get(&class)).map(|age| Duration::from_millis(*age));
+        Need {
+            class,
+            expired_before: age.map(|age| clock::now().minus(age).plus(CLOCK_SLACK.min(age / 10))),
+            may_protect: policy.is_some_and(|policy| control.may_protect(policy, class)),
+        }
+    }
+
+    /// Whether the holder should have a body that it lacks. One past its age counts only while it may be protected, and
+    /// the holder is yet to fetch it from a member that has kept it.
+    fn includes(&self, lack: &Lack, seq: u64, aged_from: Timestamp) -> bool {
+        let has_expired = self.expired_before.is_some_and(|before| aged_from < before);
+        let is_awaited = seq >= lack.settled && ranges::containing(&lack.unheld, seq).is_none();
+        !has_expired || (self.may_protect && is_awaited)
+    }
+}
+
 pub(super) struct Reporter<'a> {
     pub(super) store: &'a dyn LogStore,
     pub(super) members: &'a Members,
@@ -63,11 +98,16 @@ pub(super) struct Reporter<'a> {
 
 impl Reporter<'_> {
     pub(super) fn copies(&self, View { control, holders }: View) -> Vec<AuthorCopies> {
+        let has_heard_full_members = control.full_members().all(|member| self.is_reachable(member));
         let describe = |(class, rule, author, holders): (Class, PlacementRule, NodeId, Vec<HolderState>)| {
+            let has_heard_all = has_heard_full_members && (!control.active(&author) || self.is_reachable(&author));
             let status = AuthorPlacement {
                 name: self.members.name(&author),
                 removed: !control.active(&author),
-                holders: holders.iter().map(|holder| self.holder_status(holder, class)).collect(),
+                holders: holders
+                    .iter()
+                    .map(|holder| self.holder_status(&control, holder, class, has_heard_all))
+                    .collect(),
                 shortfall: self.shortfall(&control, class, rule, &author, &holders),
             };
             AuthorCopies { class, author, status }
@@ -75,26 +115,55 @@ impl Reporter<'_> {
         holders.into_iter().map(describe).collect()
     }
 
-    fn holder_status(&self, holder: &HolderState, class: Class) -> HolderStatus {
-        let lacks_since = holder.lacks.iter().filter_map(|(log, seqs)| self.first_sealed(log, class, seqs)).min();
-        let lacks_since = lacks_since.filter(|since| since.plus_millis(LAG_MAX_MS) < clock::now());
-        let is_reachable = holder.node == self.members.me() || self.rows.is_reachable(&holder.node);
-        let state = match (holder.is_silent, is_reachable, lacks_since) {
+    /// `has_heard_all` says whether the reports of all members that may hold the bodies are current.
+    fn holder_status(
+        &self,
+        control: &Control,
+        holder: &HolderState,
+        class: Class,
+        has_heard_all: bool,
+    ) -> HolderStatus {
+        let need = Need::of(control, &holder.node, class);
+        let first_needed = |part: fn(&Lack) -> &Ranges| {
+            let of_logs = holder.lacks.iter().filter_map(|(log, lack)| self.first_needed(log, &need, lack, part(lack)));
+            of_logs.min().filter(|since| since.plus_millis(LAG_MAX_MS) < clock::now())
+        };
+        let lacks_since = first_needed(|lack| &lack.seqs);
+        let state = match (holder.is_silent, self.is_reachable(&holder.node), lacks_since) {
             (true, ..) => CopyState::Silent,
             (_, false, _) => CopyState::Offline,
+            (.., Some(_)) if has_heard_all && first_needed(|lack| &lack.unheld).is_some() => CopyState::Lost,
             (.., Some(_)) => CopyState::Copying,
             (.., None) => CopyState::Complete,
         };
         HolderStatus { name: self.members.name(&holder.node), state, lacks_since: lacks_since.map(|at| at.to_string()) }
     }
 
-    /// Returns the seal time of the first of these blocks that has a body of the class.
-    fn first_sealed(&self, log: &LogId, class: Class, seqs: &[std::ops::Range<u64>]) -> Option<Timestamp> {
+    fn is_reachable(&self, member: &NodeId) -> bool {
+        *member == self.members.me() || self.rows.is_reachable(member)
+    }
+
+    /// Returns the seal time of the first of these blocks that has a body which the holder should have.
+    fn first_needed(&self, log: &LogId, need: &Need, lack: &Lack, seqs: &[Range<u64>]) -> Option<Timestamp> {
         let log = self.store.log_number(log)?;
+        // The expired front of a log may be long, and its author may never mark it.
+        let front = need.expired_before.and_then(|time| sealed_before(self.store, log, lack.settled, time).ok());
+        let seqs = ranges::clip(seqs, front.unwrap_or(0)..u64::MAX);
         let header = |seq| self.store.header(BlockRef { log, seq }).ok().flatten().map(|signed| signed.header);
-        let mut headers = seqs.iter().flat_map(Clone::clone).filter_map(header).enumerate();
-        let (_, first) = headers.find(|(read, header)| header.body(class).is_some() || *read == HEADERS_MAX)?;
-        Some(first.sealed.time())
+        let mut has_passed_expired = false;
+        for (read, header) in seqs.into_iter().flatten().filter_map(header).enumerate() {
+            let sealed = header.sealed.time();
+            match header.body(need.class) {
+                Some(body) if need.includes(lack, header.seq, body.last.min(sealed)) => return Some(sealed),
+                Some(_) => has_passed_expired = true,
+                None => {}
+            }
+            if read == HEADERS_MAX {
+                // So many expired bodies in a row come from an import of old events.
+                return if has_passed_expired { None } else { Some(sealed) };
+            }
+        }
+        None
     }
 
     /// Says why these holders cannot meet the rule, even once they hold everything.
@@ -156,7 +225,9 @@ impl Reporter<'_> {
             Some(policy) if policy.relies_on_copies => Some("it is or was an edge node (storage.when_full)"),
             Some(policy) if policy.limits_peers => Some("it has local limits (storage.when_full, storage.peer_age)"),
             Some(policy) if policy.prunes_headers => Some("it prunes headers or has done so (storage.prune_headers)"),
-            Some(policy) if policy.size_limited.has(class) => Some("its retention has a size or free_disk rule"),
+            Some(policy) if policy.size_limited.has(class) => {
+                Some("its retention has a size rule, or a free_disk rule and an earlier release")
+            }
             Some(_) => {
                 Some("it fetches only some events (peers.classes, peers.nodes), or has not learned of the rule yet")
             }

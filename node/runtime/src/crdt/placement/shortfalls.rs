@@ -59,12 +59,16 @@ fn explain(author: &AuthorPlacement) -> Option<(String, &'static str)> {
         return Some((why.clone(), "add a member, or change the settings or the rule that `vigil placement` shows"));
     }
     let mut counted = author.holders.iter().filter(|holder| holder.state != CopyState::Silent);
+    if let Some(holder) = author.holders.iter().find(|holder| holder.state == CopyState::Lost) {
+        let why = format!("{} lacks some, and no copy is left", holder.name);
+        return Some((why, "bring them back with `vigil import`, or run `vigil placement accept-loss`"));
+    }
     let (holder, since) = counted.find_map(|holder| Some((holder, holder.lacks_since.as_ref()?)))?;
     let fix = match holder.state {
         CopyState::Offline => {
             "start that member or remove it; otherwise another stands in after the rule's restore_after"
         }
-        _ => "run `vigil doctor` on that member; it says whether its disk is full, or no copy is left to fetch",
+        _ => "run `vigil doctor` on that member; it says whether its disk is full",
     };
     Some((format!("{} lacks some from {since} on", holder.name), fix))
 }

@@ -47,6 +47,12 @@ struct Gap {
 }
 
 impl Gap {
+    /// Leaves out the bodies whose loss was accepted. A query that asks the members names those itself.
+    fn without_accepted_loss(self, control: &Control) -> Option<Gap> {
+        let seqs = ranges::subtract(&self.seqs, control.lost(&self.log, self.class));
+        (!seqs.is_empty()).then_some(Gap { seqs, ..self })
+    }
+
     fn deleted<'a>(&'a self, me: NodeId, policy: &'a StoragePolicy) -> DeletedBodies<'a> {
         DeletedBodies { by: me, policy, log: self.log, class: self.class, dropped: &self.dropped, seqs: &self.seqs }
     }
@@ -94,7 +100,9 @@ impl Gaps {
         class: Class,
         time: &TimeRange,
     ) -> Option<Missing> {
-        let mut gaps = gaps_within(store, &members.snapshot(), class, time);
+        let control = members.snapshot();
+        let all = gaps_within(store, &control, class, time);
+        let mut gaps: Vec<Gap> = all.into_iter().filter_map(|gap| gap.without_accepted_loss(&control)).collect();
         gaps.retain(|gap| self.fate(members, gap) == Fate::Lost);
         self.describe(members, gaps)
     }
@@ -107,12 +115,18 @@ impl Gaps {
         class: Class,
         time: &TimeRange,
     ) -> Vec<(LogId, Ranges, Fate)> {
+        let control = members.snapshot();
         let with_fate = |gap: Gap| {
             let is_of_time = gap.dropped.time_spans().any(|(first, last)| time.overlaps(first, last));
             let fate = if is_of_time { self.fate(members, &gap) } else { Fate::Irrelevant };
-            (gap.log, gap.seqs, fate)
+            if fate == Fate::Irrelevant || control.lost(&gap.log, class).is_empty() {
+                return Some((gap.log, gap.seqs, fate));
+            }
+            let rest = gap.without_accepted_loss(&control)?;
+            let fate = self.fate(members, &rest);
+            Some((rest.log, rest.seqs, fate))
         };
-        gaps(store, &members.snapshot(), |of, _| of == class).into_iter().map(with_fate).collect()
+        gaps(store, &control, |of, _| of == class).into_iter().filter_map(with_fate).collect()
     }
 
     fn fate(&self, members: &Members, gap: &Gap) -> Fate {

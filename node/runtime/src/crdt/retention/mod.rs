@@ -22,9 +22,10 @@ pub(crate) mod service;
 mod stalls;
 mod status;
 mod survey;
+mod volumes;
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -47,6 +48,7 @@ pub(crate) use self::numberings::Numberings;
 use self::pass::{ClusterView, Limit, LogPlan, RetentionPass, data_classes};
 use self::stalls::{Stall, Stalls};
 pub(crate) use self::status::RetentionTracker;
+pub(crate) use self::volumes::Volumes;
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
@@ -91,9 +93,19 @@ struct Memory {
 }
 
 /// The disk's free bytes, and how many `retention.free_disk` requires.
-struct FreeSpace {
-    free: u64,
-    required: u64,
+pub(crate) struct FreeSpace {
+    pub(crate) free: u64,
+    pub(crate) required: u64,
+}
+
+impl FreeSpace {
+    /// Measures the disk that has the directory.
+    pub(crate) fn of(dir: &Path, rule: Option<FreeDisk>) -> Option<FreeSpace> {
+        let stat = rustix::fs::statvfs(dir).ok()?;
+        let bytes = |blocks: u64| blocks.saturating_mul(stat.f_frsize);
+        let required = rule.map_or(0, |rule| rule.bytes_of(bytes(stat.f_blocks)));
+        Some(FreeSpace { free: bytes(stat.f_bavail), required })
+    }
 }
 
 struct Passes {
@@ -196,7 +208,7 @@ impl RetentionWorker {
 
     /// Tells the other members, and this node's queries, what this node keeps.
     fn declare_policy(&self, view: &ClusterView, configured: &Rules, in_force: &Rules) {
-        let mut policy = policy::of(configured, in_force, &self.fixed_policy);
+        let mut policy = policy::of(configured, in_force, &self.fixed_policy, view.control.ever_placed());
         policy.may_quarantine = self.may_quarantine();
         if let Some(op) = view.control.declaration_due(&view.me, &policy) {
             tracing::debug!("declaring a new storage policy");
@@ -300,7 +312,8 @@ impl RetentionWorker {
 
     /// Chooses the oldest data for early deletion while free disk space is below the minimum.
     fn free_space<'a>(&self, retention_pass: &RetentionPass<'a>, plans: &mut [LogPlan<'a>]) -> Option<Stall> {
-        let FreeSpace { free, required } = self.measure_disk(retention_pass.rules.free_disk?)?;
+        let rule = retention_pass.rules.free_disk?;
+        let FreeSpace { free, required } = FreeSpace::of(&self.dir, Some(rule))?;
         if free >= required {
             return None;
         }
@@ -322,12 +335,6 @@ impl RetentionWorker {
         tracing::warn!("{message}");
         *self.tracker.last_cleanup.lock() = message;
         (!has_freed).then_some(Stall::DiskLow)
-    }
-
-    fn measure_disk(&self, rule: FreeDisk) -> Option<FreeSpace> {
-        let stat = rustix::fs::statvfs(&self.dir).ok()?;
-        let bytes = |blocks: u64| blocks.saturating_mul(stat.f_frsize);
-        Some(FreeSpace { free: bytes(stat.f_bavail), required: rule.bytes_of(bytes(stat.f_blocks)) })
     }
 
     /// Asks peers to confirm their copies of the logs that must otherwise stay. Peers do not report what they think is

@@ -22,15 +22,18 @@ pub(super) fn fixed(settings: &Settings, interest: &Interest) -> StoragePolicy {
 }
 
 /// Returns the policy of a node with the `configured` rules, of which those `in_force` are past their grace period.
-pub(super) fn of(configured: &Rules, in_force: &Rules, fixed: &StoragePolicy) -> StoragePolicy {
+/// `placed` are the classes that have or had a placement rule.
+pub(super) fn of(configured: &Rules, in_force: &Rules, fixed: &StoragePolicy, placed: ClassSet) -> StoragePolicy {
     let millis = |age: std::time::Duration| u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
     let ages = in_force.classes.iter().filter_map(|(class, rule)| Some((*class, millis(rule.age?))));
     // Limits are declared before they take effect, so that no member starts to count on this one.
-    let with_size = configured.classes.iter().filter(|(_, rule)| rule.size.is_some()).map(|(class, _)| *class);
+    let with_size = configured.classes.iter().filter(|(_, rule)| rule.size.is_some());
+    let with_size: ClassSet = with_size.map(|(class, _)| *class).collect();
     let for_free_disk = if configured.free_disk.is_some() { data_classes(configured) } else { ClassSet::NONE };
     StoragePolicy {
         max_age_ms: ages.collect(),
-        size_limited: with_size.collect::<ClassSet>().union(for_free_disk),
+        size_limited: with_size.union(for_free_disk.without(placed)),
+        frees_disk: for_free_disk.common(placed).without(with_size),
         keep_rules: keep_digest(configured),
         ..fixed.clone()
     }

@@ -3,13 +3,14 @@
 mod judge;
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use vigil_backend::{ClusterFailure, Departure, FailureKind, Handover, fail};
 use vigil_crdt::control::{Control, Op};
 use vigil_gossip::{Event, Lag};
 use vigil_model::units::events_text;
-use vigil_model::{BlockRef, Class, NodeId, Timestamp};
+use vigil_model::{BlockRef, Class, LogId, NodeId, Timestamp, ranges};
 use vigil_node::{Node, Undrained};
 
 use self::judge::{Judge, Progress, Step};
@@ -28,7 +29,8 @@ enum Outcome {
 }
 
 impl Membership {
-    /// Prepares the departure of `member`, which may be this node. Fails if a reachable member cannot be drained.
+    /// Prepares the departure of `member`, which may be this node. Fails if a reachable member cannot be drained, or
+    /// if another is known to hold a last copy.
     /// `trusted` has those of its records that will still count afterwards.
     pub(super) async fn drain(
         &self,
@@ -57,7 +59,20 @@ impl Membership {
                             (see `vigil peers`), or accept the loss with --now";
                 Err(fail(FailureKind::Conflict, "not_drained", &message, hint))
             }
-            Outcome::Stalled { undrained, .. } => Ok(self.not_drained(&member, "could not be reached", &undrained)),
+            Outcome::Stalled { undrained, doubted } => {
+                // Blocks whose headers never arrived are part of no answer, and only the warning names them.
+                let events = self.count_events(&Undrained { blocks: 0, bodies: undrained.bodies.clone() });
+                if events == 0 {
+                    return Ok(self.not_drained(&member, "could not be reached", &undrained));
+                }
+                let message = format!(
+                    "{} would be lost: {name} cannot be reached, and only it holds them{}",
+                    events_text(events),
+                    self.apart_from(doubted, &member)
+                );
+                let hint = "nothing was changed; start a member that holds them, or accept the loss with --now";
+                Err(fail(FailureKind::Conflict, "not_drained", &message, hint))
+            }
             Outcome::Drained { .. } if !is_reachable => {
                 Ok(self.not_drained(&member, "could not be reached", &Undrained::default()))
             }
@@ -111,8 +126,7 @@ impl Membership {
         // The state machine handles its messages in order, so the request has been sent once this returns.
         self.admin.inspect(|_| ());
         let begun = clock::now();
-        // An unreachable member goes whatever the others hold, so their last reports only estimate the loss.
-        let mut doubted = if is_reachable { self.offline_members() } else { BTreeSet::new() };
+        let mut doubted = self.offline_members();
         let mut judge = Judge::new(is_reachable);
         let started = Instant::now();
         while !judge.has_stalled(started.elapsed()) {
@@ -173,22 +187,37 @@ impl Membership {
         Handover { drained: false, lost_events, warning }
     }
 
-    /// Counts the events of bodies from their headers, and estimates those of blocks whose headers are missing.
+    /// Counts the unexpired events of bodies from their headers, and estimates those of blocks whose headers are missing.
     fn count_events(&self, undrained: &Undrained) -> u64 {
         let mut events = self.rows.events(Lag { blocks: undrained.blocks, bodies: 0 });
         tokio::task::block_in_place(|| {
             for (log, class, seqs) in &undrained.bodies {
-                let Some(log) = self.store.log_number(log) else { continue };
-                for seq in seqs.clone() {
-                    events += match self.store.header(BlockRef { log, seq }) {
-                        Ok(Some(signed)) => signed.header.body(*class).map_or(0, |body| u64::from(body.count)),
-                        // An unreadable or pruned header must not pass for an empty one.
-                        Ok(None) | Err(_) => 1,
-                    };
-                }
+                events += self.count_unexpired(log, *class, seqs.clone());
             }
         });
         events
+    }
+
+    fn count_unexpired(&self, log: &LogId, class: Class, seqs: Range<u64>) -> u64 {
+        let Some(head) = self.store.log_head(log) else { return 0 };
+        let control = self.members.snapshot();
+        let policy = control.ageing_policy(&self.members.me(), &log.node, class);
+        let may_be_protected = policy.is_some_and(|policy| control.may_protect(policy, class));
+        // The keep rules and holds were asked about these.
+        let retired = head.dropped.get(&class).map_or_else(Vec::new, |it| ranges::subtract(&it.ranges(), &it.early()));
+        let now = clock::now();
+        let count = |seq: u64| {
+            let is_retired = ranges::containing(&retired, seq).is_some();
+            let Ok(Some(signed)) = self.store.header(BlockRef { log: head.number, seq }) else {
+                // An unreadable or pruned header must not pass for an empty one.
+                return u64::from(!is_retired || policy.is_none());
+            };
+            let Some(body) = signed.header.body(class) else { return 0 };
+            let aged_from = body.last.min(signed.header.sealed.time());
+            let is_past_age = policy.is_some_and(|policy| policy.has_expired(class, aged_from, now));
+            if is_past_age && (is_retired || !may_be_protected) { 0 } else { u64::from(body.count) }
+        };
+        seqs.map(count).sum()
     }
 }
 

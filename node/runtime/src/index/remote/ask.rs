@@ -23,6 +23,8 @@ use crate::base::limits::REMOTE_RESULT_BYTES_MAX;
 use crate::base::task::blocking;
 use crate::base::wait::Attempts;
 
+/// One holder gets at most this fraction of a query's time limit to itself, so that the next has time to answer.
+const HOLDERS_PER_TIME_LIMIT: u32 = 4;
 /// How often a waiting query checks whether it was stopped.
 const STOP_CHECK: Duration = Duration::from_millis(20);
 /// How often a call checks whether its holder is still heard from. The connection takes much longer to time out.
@@ -75,7 +77,9 @@ impl Remote {
 
     /// Asks the holders. It waits for as long as one of them works on it, so the caller needs a deadline of its own.
     pub(crate) async fn ask<T: Send + 'static>(self: &Arc<Remote>, request: Request<T>) -> Gathered<T> {
-        self.ask_within(request, Duration::from_millis(self.settings.holder_timeout_ms), Duration::MAX).await
+        let configured = Duration::from_millis(self.settings.holder_timeout_ms);
+        let affordable = request.supervisor.time_limit().map_or(Duration::MAX, |limit| limit / HOLDERS_PER_TIME_LIMIT);
+        self.ask_within(request, configured.min(affordable), Duration::MAX).await
     }
 
     /// Asks the next holder as well after `timeout`, and takes one for busy after `call_limit`.
@@ -102,11 +106,13 @@ impl Remote {
         let members = self.reachable_members();
         let control = self.members.snapshot();
         let restricted: Vec<NodeId> = members.iter().copied().filter(|member| control.is_restricted(member)).collect();
+        // Lost blocks are asked only of a member that reports them after all.
+        let required = request.lacking.required.without(&self.lost_among(request.class, &blocks));
         let failover = Failover {
             members: &members,
             restricted: &restricted,
             hints: &hints,
-            required: &request.lacking.required,
+            required: &required,
             timeout,
             call: &call,
         };

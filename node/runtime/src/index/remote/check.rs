@@ -68,7 +68,8 @@ impl Remote {
         let remote = self.clone();
         let inventory = blocking(move || remote.inventory(class, None)).await?;
         let inventory = inventory.map_err(|error| QueryFailure::Failed(error.to_string()))?;
-        let required = self.lacking(&inventory, &TimeRange::ALL).required;
+        let lacking = self.lacking(&inventory, &TimeRange::ALL).required;
+        let required = lacking.without(&self.lost_among(class, &lacking));
         let request = self.holdings_request(class, required);
         let Gathered { parts, unanswered, failures, .. } = self.ask_within(request, TIMEOUT, CALL_LIMIT).await;
         let remote = self.clone();

@@ -24,8 +24,16 @@ struct Unanswered {
     oldest: Option<Timestamp>,
 }
 
+impl Unanswered {
+    fn entry(&self, node: String, kind: MissingKind, reason: String) -> Missing {
+        let oldest_missing = self.oldest.map(|time| time.to_string());
+        Missing { node, behind_events: self.events, oldest_missing, last_heard: None, reason, kind }
+    }
+}
+
 impl Remote {
-    /// Returns an entry for each author that may have events of `time` in the `unanswered` blocks.
+    /// Returns an entry for each author that may have events of `time` in the `unanswered` blocks, and a separate one for
+    /// those of its events whose loss was accepted.
     pub(crate) fn missing(
         &self,
         class: Class,
@@ -33,10 +41,42 @@ impl Remote {
         unanswered: &Share,
         failures: &BTreeMap<NodeId, CallError>,
     ) -> Vec<Missing> {
+        let lost = self.lost_among(class, unanswered);
+        let mut missing = Vec::new();
+        for (author, of_author) in self.by_author(class, time, &unanswered.without(&lost)) {
+            let reason = format!(
+                "no_holder: no member answered for its {class} in {}; {}",
+                blocks_text(&of_author.blocks),
+                self.holders_text(class, author, &of_author.blocks, failures)
+            );
+            missing.push(of_author.entry(self.members.name(&author), MissingKind::NoHolder, reason));
+        }
+        self.counters.unanswered.fetch_add(u64::from(!missing.is_empty()), Ordering::Relaxed);
+
+        let control = self.members.snapshot();
+        for (author, of_author) in self.by_author(class, time, &lost) {
+            let losses = of_author.blocks.iter().filter_map(|(log, _)| control.accepted_loss(log, class));
+            let Some(accepted_at) = losses.map(|loss| loss.at).max() else { continue };
+            let blocks = blocks_text(&of_author.blocks);
+            let reason = format!("lost: the loss of its {class} in {blocks} was accepted on {accepted_at}");
+            missing.push(of_author.entry(self.members.name(&author), MissingKind::Lost, reason));
+        }
+        missing
+    }
+
+    /// Returns those of the blocks whose loss an administrator has accepted.
+    pub(super) fn lost_among(&self, class: Class, blocks: &Share) -> Share {
+        let control = self.members.snapshot();
+        let lost: Share = blocks.iter().map(|(log, _)| (*log, control.lost(log, class).to_vec())).collect();
+        lost.common(blocks)
+    }
+
+    /// Returns the blocks that may have unexpired events of `time`.
+    fn by_author(&self, class: Class, time: &TimeRange, blocks: &Share) -> BTreeMap<NodeId, Unanswered> {
         let control = self.members.snapshot();
         let mut headers_left = UNANSWERED_HEADERS_MAX;
         let mut by_author: BTreeMap<NodeId, Unanswered> = BTreeMap::new();
-        for (log, seqs) in unanswered.iter() {
+        for (log, seqs) in blocks.iter() {
             let unexpired = ranges::subtract(seqs, &control.expired(log, class));
             let none = || Unanswered { blocks: Share::default(), events: Some(0), oldest: None };
             let of_author = by_author.entry(log.node).or_insert_with(none);
@@ -54,20 +94,7 @@ impl Remote {
             }
         }
         by_author.retain(|_, unanswered| !unanswered.blocks.is_empty());
-        self.counters.unanswered.fetch_add(u64::from(!by_author.is_empty()), Ordering::Relaxed);
-        let describe = |(author, unanswered): (NodeId, Unanswered)| Missing {
-            node: self.members.name(&author),
-            behind_events: unanswered.events,
-            oldest_missing: unanswered.oldest.map(|time| time.to_string()),
-            last_heard: None,
-            reason: format!(
-                "no_holder: no member answered for its {class} in {}; {}",
-                blocks_text(&unanswered.blocks),
-                self.holders_text(class, author, &unanswered.blocks, failures)
-            ),
-            kind: MissingKind::NoHolder,
-        };
-        by_author.into_iter().map(describe).collect()
+        by_author
     }
 
     /// Adds the part of `seqs` from the first to the last block whose header does not rule it out.

@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 
 use parking_lot::Mutex;
-use vigil_backend::{Coverage, QueryRequest};
+use vigil_backend::{Coverage, Missing, QueryRequest};
 use vigil_index::Answer;
 use vigil_model::{Class, Timestamp};
 use vigil_node::LAG_MAX_MS;
@@ -27,6 +27,11 @@ struct ResultKey {
     local_seq: u64,
 }
 
+/// Every page finds the accepted losses by itself.
+fn is_complete(coverage: &Coverage) -> bool {
+    coverage.missing.iter().all(Missing::is_accepted_loss)
+}
+
 impl FirstPages {
     /// Returns the coverage of a page, given the `current` one of this node, and notes it in the page's cursor. Marks
     /// the page as partial if its coverage is unknown.
@@ -41,7 +46,7 @@ impl FirstPages {
             None => {
                 let earlier = request.cursor.as_ref().and_then(|cursor| cursor.complete_as_of);
                 let current = Coverage { as_of: earlier.map_or(current.as_of, |it| it.min(current.as_of)), ..current };
-                if page.cursor.is_some() && !current.missing.is_empty() {
+                if page.cursor.is_some() && !is_complete(&current) {
                     self.remember(key, current.clone());
                 }
                 current
@@ -56,7 +61,7 @@ impl FirstPages {
             },
         };
         if let Some(next) = &mut page.cursor {
-            next.complete_as_of = coverage.missing.is_empty().then_some(coverage.as_of);
+            next.complete_as_of = is_complete(&coverage).then_some(coverage.as_of);
         }
         coverage
     }

@@ -120,7 +120,7 @@ impl Queries {
 
     /// Returns the supervisor for a new query of the current requester.
     pub(crate) fn supervise(&self) -> Supervisor {
-        self.memory.supervise(requester::current())
+        self.memory.supervise_within(requester::current(), requester::time_left())
     }
 
     fn timed(

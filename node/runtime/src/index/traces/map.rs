@@ -28,7 +28,7 @@ impl Spans<'_> {
         Ok(ServiceMap {
             from: times.from.to_string(),
             to: times.to.to_string(),
-            complete: missing.is_empty() && warnings.is_empty(),
+            complete: missing.iter().all(|missing| missing.is_accepted_loss()) && warnings.is_empty(),
             missing,
             warnings,
             ..lists(&total, ((steps.end - steps.start) * STEP_MS) as f64 / 1e3)
