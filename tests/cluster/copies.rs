@@ -33,8 +33,14 @@ fn wait_offline(site: &Site, peer: &str) {
     site.wait("the member is offline", |site| site.peer(peer).is_some_and(|peer| peer["state"] == "offline"));
 }
 
+/// Takes up most of a small disk, so that a few batches fill the rest.
+fn add_ballast(site: &Site) {
+    let ballast = std::fs::File::create(site.dir.join("ballast")).expect("writable");
+    ballast.set_len(edge::MAX / 8 * 7).expect("a sparse file");
+}
+
 /// Sends events of long ago that expire, each in a block of its own between others that are kept. There are more such gaps
-/// than gossip reports.
+/// than gossip reports. A short age for another class makes retention run often.
 fn send_expiring_between_kept(site: &Site, kept_offset_s: i64) {
     // The author marks its first expiry at once, and later ones only after an hour.
     for rounds in [0..1, 1..12] {
@@ -48,7 +54,7 @@ fn send_expiring_between_kept(site: &Site, kept_offset_s: i64) {
 
 #[test]
 fn events_that_expire_before_their_neighbours_leave_no_copy_missing() {
-    let retention = "retention: {grace: 0s, logs: {age: 30d}, free_disk: 1MiB}";
+    let retention = "retention: {grace: 0s, logs: {age: 30d}, traces: {age: 10s}}";
     let cluster = Cluster::with_clock(&TestClock::start(), &["a", "b", "c"].map(|name| (name, retention)));
     cluster.place("logs", 2);
     let a = &cluster.sites[0];
@@ -65,15 +71,15 @@ fn events_that_expire_before_their_neighbours_leave_no_copy_missing() {
 #[test]
 fn a_new_member_does_not_wait_for_expired_events_of_a_removed_author() {
     let retention =
-        "retention: {grace: 0s, logs: {age: 30d}, free_disk: 1MiB, keep: [{where: 'case:kept', age: 20000d}]}";
+        "retention: {grace: 0s, logs: {age: 30d}, traces: {age: 10s}, keep: [{where: 'case:kept', age: 20000d}]}";
     let mut cluster = Cluster::with_clock(&TestClock::start(), &[("a", retention), ("b", retention)]);
     send_expiring_between_kept(&cluster.sites[1], LONG_AGO_S);
     cluster.sites[0].hurry("they expire on the other member", |a| a.records_here("logs") == 12);
     assert_eq!(cluster.sites[0].delete("/v1/peers/b").0, 200);
-    cluster.sites[1].stop();
+    cluster.sites.remove(1).stop();
 
     cluster.join_with_settings("new", retention);
-    let new = &cluster.sites[2];
+    let new = &cluster.sites[1];
     new.wait_equal(12, |new| new.records_here("logs"));
     new.wait("it has caught up", |new| new.peer("a").is_some_and(|a| a["state"] == "in step"));
     cluster.sites[0].wait("it is not behind", |a| a.peer("new").is_some_and(|new| new["state"] == "in step"));
@@ -140,8 +146,9 @@ fn the_last_holder_is_removed_only_with_now_and_its_loss_can_be_accepted() {
     assert!(status == 409 && refusal.to_string().contains("a is not connected"), "{status} {refusal}");
     assert_eq!(left.delete("/v1/peers/a?now=true").0, 200);
 
+    cluster.sites.retain(Site::runs);
     cluster.join_with_settings("new", "");
-    let left = &cluster.sites[third];
+    let left = &cluster.sites[0];
     left.wait_equal(vec![json!("lost"); 2], |site| copy_states(site, "a"));
     let command = |words: &[&str]| {
         let output = run(&[words, &["--url", &left.node().url]].concat());
@@ -174,13 +181,14 @@ fn copies_move_from_a_full_holder_to_an_empty_member() {
     let empty = 3 - small;
     let settings = format!("storage: {{max_disk: {}}}\nindex: {{memory: 16MiB}}", edge::MAX);
     cluster.sites[small].restart_with_settings(&settings);
+    add_ballast(&cluster.sites[small]);
     // Meanwhile the copies have nowhere to go.
     cluster.sites[empty].stop();
     let (a, small_site) = (&cluster.sites[0], &cluster.sites[small]);
     let refuses = |site: &Site| site.client().post("/v1/ingest", &[], b"own\n").expect("reachable").status == 507;
     let mut sent = 0;
     while !refuses(small_site) {
-        assert!(sent < 400 * edge::BATCH && edge::send(&a.client(), sent));
+        assert!(sent < 100 * edge::BATCH && edge::send(&a.client(), sent));
         sent += edge::BATCH;
     }
 
@@ -225,9 +233,10 @@ fn an_edge_node_drops_nothing_before_it_has_the_copies_that_the_rule_asks_for() 
     let mut cluster = Cluster::with_settings(&[("a", ""), ("b", ""), ("edge", &settings)]);
     cluster.place("logs", 2);
     cluster.sites[1].stop();
+    add_ballast(&cluster.sites[2]);
     let edge_site = &cluster.sites[2];
-    let accepted = (0..200).take_while(|batch| edge::send(&edge_site.client(), batch * edge::BATCH)).count() as u64;
-    assert!(accepted < 200 && edge_site.records_here("logs") >= accepted * edge::BATCH, "{accepted} batches");
+    let accepted = (0..40).take_while(|batch| edge::send(&edge_site.client(), batch * edge::BATCH)).count() as u64;
+    assert!(accepted < 40 && edge_site.records_here("logs") >= accepted * edge::BATCH, "{accepted} batches");
 
     cluster.sites[1].start();
     let edge_site = &cluster.sites[2];
