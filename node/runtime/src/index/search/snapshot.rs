@@ -80,7 +80,10 @@ impl Snapshot<'_> {
     ) -> Result<Vec<Posting>, SourceError> {
         let mut postings = self.sources.index.postings(&Prune::of(filter), class, times)?;
         postings.extend(self.sources.tail.iter().filter(|posting| times.overlaps(posting.first, posting.last)));
-        postings.sort_unstable_by_key(|posting| posting.at);
+        postings.sort_unstable_by_key(|posting| (posting.at, posting.local_seq));
+        // A body that is just arriving or leaving may also be fetched from cold storage. That posting covers all its
+        // rows.
+        postings.dedup_by(|next, kept| next.at == kept.at && kept.local_seq == 0);
         Ok(postings)
     }
 

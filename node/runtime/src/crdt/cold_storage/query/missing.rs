@@ -106,7 +106,7 @@ impl ColdStorage {
         let considered = if omissions.considered.is_empty() { &of_caller[..] } else { &omissions.considered };
         let why = if data.budget.is_some() { LeftOut::Moved } else { LeftOut::NotAsked };
         for (time, known) in considered {
-            let needed = self.needed(&control, data.class, time);
+            let needed = data.needed(&control, time);
             for object in needed.into_iter().filter(|object| !known.contains(&ObjectName::of(object))) {
                 left_out.entry(ObjectName::of(&object)).or_insert_with(|| (object, why.clone()));
             }
@@ -129,6 +129,9 @@ impl ColdStorage {
                 LeftOut::Frozen => format!("restore {} from an offline storage class", listed(&objects)),
                 LeftOut::OverBudget { .. } if omissions.has_unindexed => {
                     format!("{why}; some objects have no index, which `vigil archive verify` on their node adds")
+                }
+                LeftOut::NotAsked if objects.iter().any(|object| !control.active(&object.log.node)) => {
+                    format!("{why}, on a node whose archive.to has the objects of removed members too")
                 }
                 _ => why.to_string(),
             };

@@ -4,10 +4,12 @@
 //! A list of events may be full long before. It runs first with one empty *placeholder* for each object, and again with
 //! the objects whose placeholders it has reached.
 
+mod late;
 mod load;
 mod missing;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -20,6 +22,7 @@ use vigil_model::ranges::{self, Ranges};
 use vigil_model::{BlockRef, BodyRef, Class, EventId, Hash, LogId, LogNumber, Records};
 use vigil_query::{Query, TimeRange};
 
+use self::late::LateBodies;
 use self::load::Budget;
 use self::missing::{LeftOut, Omissions};
 use super::ColdStorage;
@@ -48,6 +51,8 @@ pub(crate) struct FetchedData {
     legal_holds: OnceLock<LegalHolds>,
     /// Logs with no local blocks, by the numbers assigned to them.
     unheld: OnceLock<BTreeMap<LogNumber, LogId>>,
+    /// `None` if the reader has no view of the data, but asks the store for each body.
+    late: Option<Mutex<LateBodies>>,
     loaded: RwLock<Loaded>,
     placeholders: Mutex<Placeholders>,
     omissions: Mutex<Omissions>,
@@ -111,6 +116,7 @@ impl ColdStorage {
             on_demand: Mutex::new(on_demand),
             legal_holds: OnceLock::new(),
             unheld: OnceLock::new(),
+            late: None,
             loaded: RwLock::default(),
             placeholders: Mutex::default(),
             omissions: Mutex::default(),
@@ -150,15 +156,51 @@ impl ColdStorage {
         };
         let about = |object: &&ColdObject| object.class == class && time.overlaps(object.first, object.last);
         let mut objects: Vec<ColdObject> = control.cold_objects().filter(about).filter(&mut lacks).copied().collect();
-        objects.sort_by_key(|object| std::cmp::Reverse((object.last, object.until)));
+        sort_newest_first(&mut objects);
         objects
     }
 }
 
+fn sort_newest_first(objects: &mut [ColdObject]) {
+    objects.sort_by_key(|object| std::cmp::Reverse((object.last, object.until)));
+}
+
 impl FetchedData {
+    /// Declares that the reader sees the disk as of this local sequence number. Later bodies then count as not local.
+    pub(crate) fn seen_up_to(self, local_seq: u64) -> FetchedData {
+        let late = LateBodies::after(local_seq, self.class);
+        FetchedData { late: Some(Mutex::new(late)), ..self }
+    }
+
+    /// Returns the objects of `time` with unexpired bodies that the reader does not see on the disk, newest first.
+    fn needed(&self, control: &Control, time: &TimeRange) -> Vec<ColdObject> {
+        let mut objects = self.cold_storage.needed(control, self.class, time);
+        let lacking: BTreeSet<ObjectName> = objects.iter().map(ObjectName::of).collect();
+        let is_about = |object: &&ColdObject| object.class == self.class && time.overlaps(object.first, object.last);
+        let mut stored: Vec<&ColdObject> = control.cold_objects().filter(is_about).collect();
+        stored.retain(|object| !lacking.contains(&ObjectName::of(object)));
+        let store = &self.cold_storage.store;
+        let blocks = |object: &&ColdObject| Some((store.log_number(&object.log)?, object.from..object.until));
+        objects.extend(self.late_among(stored, blocks));
+        sort_newest_first(&mut objects);
+        objects
+    }
+
+    /// Returns those of the `stored` items of whose blocks a body has arrived too late for the reader.
+    fn late_among<T>(&self, mut stored: Vec<T>, blocks: impl Fn(&T) -> Option<(LogNumber, Range<u64>)>) -> Vec<T> {
+        let Some(late) = &self.late else { return Vec::new() };
+        if stored.is_empty() {
+            return stored;
+        }
+        let mut late = late.lock();
+        late.catch_up(&*self.cold_storage.store);
+        stored.retain(|item| blocks(item).is_some_and(|(log, seqs)| late.touches(log, seqs)));
+        stored
+    }
+
     /// Fetches the wanted objects of `time` that are not local, newest first, with what is left of the budget.
     pub(crate) fn fetch_more(&self, time: &TimeRange, is_wanted: impl Fn(&ColdObject) -> bool, stop: &AtomicBool) {
-        let mut objects = self.cold_storage.needed(&self.control, self.class, time);
+        let mut objects = self.needed(&self.control, time);
         self.omissions.lock().consider(*time, &objects);
         objects.retain(|object| is_wanted(object) && !self.has(object));
         objects.retain(|object| !self.omissions.lock().has_left_out(object));
@@ -171,7 +213,7 @@ impl FetchedData {
         let footprint = Footprint::of(query);
         let is_metrics = self.class == Class::Metrics;
         let time = if is_metrics { vigil_metrics::rows::record_times(&footprint.time) } else { footprint.time };
-        let mut objects = self.cold_storage.needed(&self.control, self.class, &time);
+        let mut objects = self.needed(&self.control, &time);
         self.omissions.lock().consider(time, &objects);
         objects.retain(|object| footprint.may_read(&object.log, object.from..object.until));
         if self.budget.is_none() {
@@ -182,7 +224,7 @@ impl FetchedData {
             // The definitions of the first samples are in earlier bodies.
             let from = footprint.time.from.minus(NUMBERING_TIME_MAX).min(time.from);
             let time = TimeRange { from, ..time };
-            let objects = self.cold_storage.needed(&self.control, self.class, &time);
+            let objects = self.needed(&self.control, &time);
             self.load(&objects, &Prune::All, &time, usize::MAX, stop);
             return execute();
         }
@@ -297,7 +339,8 @@ impl FetchedData {
         ranges::normalise(of_log.map(|object| object.from..object.until).collect())
     }
 
-    /// Returns the postings of the fetched bodies that are not stored locally, and those of the placeholders.
+    /// Returns the postings of the fetched bodies that the reader does not see on the disk, and those of the
+    /// placeholders. The index may have further postings for the same bodies.
     pub(crate) fn postings(&self, class: Class, time: &TimeRange) -> impl Iterator<Item = Posting> + use<> {
         // 0 precedes every local sequence number that a cursor can name.
         let posting = |at, times| Posting::unindexed(at, 0, TimeRange::ALL, times);
@@ -305,7 +348,10 @@ impl FetchedData {
         let fetched = loaded.bodies.iter().map(|(at, fetched)| posting(*at, fetched.places[&at.block.seq].times));
         let is_wanted = |posting: &Posting| posting.at.class == class && time.overlaps(posting.first, posting.last);
         let is_local = |at: BodyRef| !matches!(self.cold_storage.store.erased(at.block, at.class), Ok(None));
-        let mut postings: Vec<Posting> = fetched.filter(is_wanted).filter(|posting| !is_local(posting.at)).collect();
+        let (stored, mut postings): (Vec<Posting>, Vec<Posting>) =
+            fetched.filter(is_wanted).partition(|posting| is_local(posting.at));
+        let blocks = |Posting { at, .. }: &Posting| Some((at.block.log, at.block.seq..at.block.seq + 1));
+        postings.extend(self.late_among(stored, blocks));
         for (seq, object) in (FIRST_PLACEHOLDER..).zip(&self.placeholders.lock().objects) {
             let at = BodyRef { block: BlockRef { log: self.number(&object.log), seq }, class: object.class };
             postings.extend(Some(posting(at, (object.first, object.last))).filter(is_wanted));
