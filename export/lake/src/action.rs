@@ -7,7 +7,8 @@ use serde_json::json;
 use vigil_model::common::CommonField;
 use vigil_model::{Class, NodeId, Timestamp};
 
-use crate::snapshot::writer_id;
+use crate::READER_GRACE;
+use crate::snapshot::{WRITER_VERSION, writer_id};
 
 /// The column by which a table is partitioned: the date of `_time` in UTC. It is in the paths, not in the files.
 pub(crate) const DAY: &str = "day";
@@ -111,8 +112,7 @@ pub fn first_commit(class: Class, writer: &NodeId, random: [u8; 16], now: Timest
         created_time: Some(now.millis()),
         configuration: [
             ("vigil.class".to_owned(), class.to_string()),
-            // Replaced files are deleted at once, so checkpoints need not remember them.
-            ("delta.deletedFileRetentionDuration".to_owned(), "interval 0 seconds".to_owned()),
+            ("delta.deletedFileRetentionDuration".to_owned(), format!("interval {} seconds", READER_GRACE.as_secs())),
         ]
         .into(),
     };
@@ -120,7 +120,7 @@ pub fn first_commit(class: Class, writer: &NodeId, random: [u8; 16], now: Timest
         info,
         Action { protocol: Some(PROTOCOL), ..Action::default() },
         Action { meta_data: Some(metadata), ..Action::default() },
-        Action::txn(writer_id(writer), 1),
+        Action::txn(writer_id(writer), WRITER_VERSION),
     ]
 }
 

@@ -9,7 +9,7 @@ use vigil_model::ranges::{self, Ranges};
 use vigil_model::{LogId, NodeId, Timestamp};
 
 use crate::action::{Remove, uuid};
-use crate::snapshot::{FENCE, blocks_prefix, removed_id, writer_id};
+use crate::snapshot::{FENCE, WRITER_VERSION, blocks_prefix, removed_id, writer_id};
 use crate::{Action, DataFile, Snapshot};
 
 /// Everything that one commit does.
@@ -66,8 +66,8 @@ impl Change {
             (false, false) => "OPTIMIZE",
         };
         let mut actions = vec![Action::commit_info(operation, &uuid(random), now)];
-        if snapshot.writers().all(|writer| writer != self.writer) {
-            actions.push(Action::txn(writer_id(&self.writer), 1));
+        if !snapshot.knows_staging(&self.writer) {
+            actions.push(Action::txn(writer_id(&self.writer), WRITER_VERSION));
         }
         for (log, all_seqs) in &self.exported {
             for seqs in all_seqs {

@@ -14,7 +14,7 @@ mod snapshot;
 
 pub use action::{Action, Metadata, first_commit, parse_commit, uuid, write_commit};
 pub use change::{Change, Conflict};
-pub use file::{Contents, DataFile, is_data_file};
+pub use file::{Contents, DataFile, READER_GRACE, STAGING_DIRECTORY, is_data_file};
 pub use merge::next_merge;
 pub use row::{Row, RowError};
 pub use snapshot::{LogError, Snapshot};

@@ -18,9 +18,9 @@ const TINY_BYTES: u64 = 16 << 10;
 /// A day without a new file for this long is quiet.
 const QUIET: Duration = Duration::from_secs(60 * 60);
 
-/// Returns the next files to merge, given all files sorted by day.
+/// Returns the next files to merge, given all files sorted by day. Staged ones must move first.
 pub fn next_merge<'a>(files: impl Iterator<Item = &'a DataFile>, now: Timestamp) -> Option<Vec<DataFile>> {
-    let small: Vec<&DataFile> = files.filter(|file| file.bytes < MERGED_BYTES_MAX / 2).collect();
+    let small: Vec<&DataFile> = files.filter(|file| !file.is_staged() && file.bytes < MERGED_BYTES_MAX / 2).collect();
     small.chunk_by(|a, b| a.day == b.day).find_map(|of_day| {
         let mut files = of_day.to_vec();
         files.sort_by_key(|file| file.bytes);

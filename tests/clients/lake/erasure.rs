@@ -98,7 +98,7 @@ fn a_damaged_file_holds_up_only_the_merges_and_erasures_that_need_it() {
     site.client().ingest(&events(0..10));
     let (code, failure) = site.post("/v1/lake/flush", "");
     assert!(code != 200 && failure.to_string().contains("is damaged"), "{failure}");
-    assert_eq!(files_of("31").len(), 1);
+    assert!(lake.table().join("_merged/day=2026-01-31").is_dir(), "the other days are merged");
 
     wait_for_erasure(site, &erase(site), "done");
     let order = json!({"where": "user:bert", "classes": ["logs"], "reason": "request 18", "no_late": true});

@@ -25,7 +25,8 @@ fn many_commits_make_few_files_with_the_rows_of_a_fixed_export() {
     (0..50).for_each(|version| std::fs::remove_file(log.join(format!("{version:020}.json"))).expect("a commit"));
     let found = lake.read();
     assert_eq!((found.rows.len(), found.ids()), (180, ids_in_vigil(site)));
-    assert!(found.files < 16, "{} files", found.files);
+    // Each day has five merged files and five newer ones. A reader of plain files still finds all that were written.
+    assert_eq!((&status(site)["tables"][0]["files"], found.files), (&json!(20), 90));
     let first = found.rows.iter().find(|row| row["message"] == "request 0 of other").expect("the first event");
     assert_eq!((&first["_time"], &first["host"]), (&json!(1_769_817_599_123_456_u64), &json!("a")));
     assert_eq!(first["fields"], r#"{"Host":"A","host":"a","n":0,"user":"other"}"#);

@@ -14,7 +14,7 @@ pub use data::{COLUMNS, FileWriter};
 pub use error::TableError;
 pub use reader::open_reader;
 pub use store::{Store, StoreError};
-pub use table::{Outcome, Table};
+pub use table::{Outcome, Sweep, Table};
 
 #[cfg(test)]
 mod tests;

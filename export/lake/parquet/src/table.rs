@@ -16,6 +16,14 @@ pub enum Outcome {
     Overtaken,
 }
 
+/// Whether a sweep spares the files that running readers may still need.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sweep {
+    SparingReaders,
+    /// For an erasure, whose events such files may have.
+    Thorough,
+}
+
 /// An open table.
 pub struct Table {
     store: Box<dyn Store>,
@@ -72,8 +80,25 @@ impl Table {
         change: &'c mut Change,
         rows: FileWriter<Vec<u8>>,
     ) -> Result<&'c mut DataFile, TableError> {
+        let (bytes, file) = self.describe(rows)?;
+        self.put(change, file, bytes)
+    }
+
+    /// Like [`Table::upload`], for a file with exactly the rows of those that the change removes. These then stay for
+    /// their readers. All writers must [know staging](Snapshot::knows_staging).
+    pub fn stage<'c>(&self, change: &'c mut Change, rows: FileWriter<Vec<u8>>) -> Result<&'c mut DataFile, TableError> {
+        let (bytes, file) = self.describe(rows)?;
+        let file = file.staged_for(&change.removed);
+        self.put(change, file, bytes)
+    }
+
+    fn describe(&self, rows: FileWriter<Vec<u8>>) -> Result<(Vec<u8>, DataFile), TableError> {
         let (bytes, contents) = rows.finish()?;
         let file = DataFile::new(&bytes, contents, self.store.random()?, self.store.now());
+        Ok((bytes, file))
+    }
+
+    fn put<'c>(&self, change: &'c mut Change, file: DataFile, bytes: Vec<u8>) -> Result<&'c mut DataFile, TableError> {
         self.store.put(&file.path, bytes)?;
         change.added.push(file);
         Ok(change.added.last_mut().expect("one was just added"))
@@ -96,7 +121,7 @@ impl Table {
         Ok(Some(rows.map(move |record| data::row(record?).ok_or_else(|| TableError::Damaged(path.clone())))))
     }
 
-    /// Commits a change, and deletes the files that it removes.
+    /// Commits a change, and deletes the files that it removes, unless they stay for their readers.
     ///
     /// After an error it is unknown whether the commit exists or will yet appear, so its files are left to
     /// [`Table::sweep`].
@@ -117,7 +142,7 @@ impl Table {
                 return Err(TableError::Contended);
             }
             if is_ours {
-                self.delete(&change.removed)?;
+                self.delete(change.removed.iter().flat_map(|file| file.sources.iter().chain([&file.path])))?;
                 if version.is_multiple_of(CHECKPOINT_EVERY) {
                     self.log.checkpoint(&*self.store)?;
                 }
@@ -129,25 +154,31 @@ impl Table {
 
     fn abandon(&self, change: &Change, conflict: Conflict) -> Result<Outcome, TableError> {
         tracing::debug!(?conflict, "a change to the lake was overtaken");
-        self.delete(&change.added)?;
+        self.delete(change.added.iter().map(|file| &file.path))?;
         if conflict == Conflict::Barred { Err(TableError::Barred) } else { Ok(Outcome::Overtaken) }
     }
 
-    /// Deletes those of the files that the table does not list.
-    fn delete(&self, files: &[DataFile]) -> Result<(), TableError> {
-        let mut unlisted = files.iter().filter(|file| !self.snapshot().lists(&file.path));
-        Ok(unlisted.try_for_each(|file| self.store.remove(&file.path))?)
+    /// Deletes those of the files that do not stay.
+    fn delete<'p>(&self, paths: impl Iterator<Item = &'p String>) -> Result<(), TableError> {
+        let mut obsolete = paths.filter(|path| !self.stays(path, Sweep::SparingReaders));
+        Ok(obsolete.try_for_each(|path| self.store.remove(path))?)
     }
 
-    /// Deletes the data files that the log does not list, and returns their number. Crashes leave such files.
+    fn stays(&self, path: &str, sweep: Sweep) -> bool {
+        let snapshot = self.snapshot();
+        snapshot.needs(path) || (sweep == Sweep::SparingReaders && snapshot.is_in_grace(path, self.store.now()))
+    }
+
+    /// Deletes the data files that the table does not need, and returns their number. Crashes and merges leave such
+    /// files.
     ///
     /// One of them may belong to a writer that is about to commit. The fence makes that commit fail, however late it
     /// comes, so no clock has to say when a file is old enough.
-    pub fn sweep(&mut self) -> Result<usize, TableError> {
+    pub fn sweep(&mut self, sweep: Sweep) -> Result<usize, TableError> {
         self.store.remove_unfinished()?;
         let mut unlisted = self.store.list("")?;
         self.refresh()?;
-        unlisted.retain(|path| is_data_file(path) && !self.snapshot().lists(path));
+        unlisted.retain(|path| is_data_file(path) && !self.stays(path, sweep));
         if unlisted.is_empty() {
             return Ok(0);
         }
@@ -156,7 +187,7 @@ impl Table {
         if self.commit(&fence)? != Outcome::Committed {
             return Err(TableError::Contended);
         }
-        unlisted.retain(|path| !self.snapshot().lists(path));
+        unlisted.retain(|path| !self.stays(path, sweep));
         unlisted.iter().try_for_each(|path| self.store.remove(path))?;
         Ok(unlisted.len())
     }

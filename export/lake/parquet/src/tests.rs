@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use vigil_lake::{Change, DataFile, Row, is_data_file};
+use vigil_lake::{Change, DataFile, READER_GRACE, Row, is_data_file};
 use vigil_model::{Class, EventId, LogId, NodeId, Timestamp, ranges};
 
 use crate::log::{CHECKPOINT_EVERY, VERSIONS_KEPT};
-use crate::{FileWriter, Outcome, Store, StoreError, Table, TableError};
+use crate::{FileWriter, Outcome, Store, StoreError, Sweep, Table, TableError};
 
 #[derive(Clone, Default)]
 struct Memory(Arc<Mutex<Bucket>>);
@@ -16,6 +16,7 @@ struct Memory(Arc<Mutex<Bucket>>);
 struct Bucket {
     objects: BTreeMap<String, Vec<u8>>,
     seed: u64,
+    now_ms: i64,
     is_flaky: bool,
     ignores_conditions: bool,
 }
@@ -90,7 +91,7 @@ impl Store for Memory {
     }
 
     fn now(&self) -> Timestamp {
-        Timestamp(0)
+        Timestamp::from_millis(self.bucket().now_ms)
     }
 
     fn random(&self) -> Result<[u8; 16], StoreError> {
@@ -104,10 +105,14 @@ fn row(seq: u64) -> Row {
     Row { micros: seq.cast_signed() - 1_000, id, common, fields: "{}".to_owned() }
 }
 
-fn upload(table: &Table, change: &mut Change, rows: Vec<Row>) -> Result<(), TableError> {
+fn writer_of(rows: Vec<Row>) -> Result<FileWriter<Vec<u8>>, TableError> {
     let mut writer = FileWriter::new(Vec::new())?;
     rows.into_iter().try_for_each(|row| writer.push(row))?;
-    table.upload(change, writer).map(drop)
+    Ok(writer)
+}
+
+fn upload(table: &Table, change: &mut Change, rows: Vec<Row>) -> Result<(), TableError> {
+    table.upload(change, writer_of(rows)?).map(drop)
 }
 
 /// Prepares the export of the first block from `from` on that the writer believes to be missing.
@@ -138,7 +143,11 @@ fn merge(table: &mut Table) -> Result<Option<Change>, TableError> {
     let mut change = table.begin();
     change.removed = files(table).into_iter().take(3).collect();
     let Some(rows) = rows(table, &change.removed)?.filter(|rows| !rows.is_empty()) else { return Ok(None) };
-    upload(table, &mut change, rows)?;
+    if change.removed.iter().any(DataFile::is_staged) {
+        upload(table, &mut change, rows)?;
+    } else {
+        table.stage(&mut change, writer_of(rows)?)?;
+    }
     Ok(Some(change))
 }
 
@@ -150,7 +159,8 @@ fn step(memory: &Memory, writer: Writer, number: u8) -> Result<Writer, TableErro
     let prepared = match (prepared, memory.draw() % 8) {
         (_, 0) => return Ok(None),
         (Some(change), _) => table.commit(&change).map(|_| None)?,
-        (None, 1 | 2) => table.sweep().map(|_| None)?,
+        (None, 1) => table.sweep(Sweep::SparingReaders).map(|_| None)?,
+        (None, 2) => table.sweep(Sweep::Thorough).map(|_| None)?,
         (None, 3 | 4) => merge(&mut table)?,
         (None, _) => Some(export(&table, memory.draw() % 3 * 4)?),
     };
@@ -172,13 +182,39 @@ fn racing_and_crashing_writers_export_every_block_exactly_once() {
         }
         memory.bucket().is_flaky = false;
         let mut table = memory.open(9).expect("readable");
-        table.sweep().expect("writable");
+        table.sweep(Sweep::Thorough).expect("writable");
         let files = files(&table);
         let expected: Vec<Row> = table.snapshot().exported(&LogId::default()).into_iter().flatten().map(row).collect();
         assert!(!expected.is_empty(), "seed {seed}");
         assert_eq!(rows(&mut table, &files).expect("every listed file exists"), Some(expected), "seed {seed}");
-        assert_eq!(memory.data_files(), Vec::from_iter(files.into_iter().map(|file| file.path)), "seed {seed}");
+        let mut needed = Vec::from_iter(files.into_iter().flat_map(|file| file.sources.into_iter().chain([file.path])));
+        needed.sort();
+        assert_eq!(memory.data_files(), needed, "seed {seed}");
     }
+}
+
+#[test]
+fn a_staged_file_stays_for_its_readers_after_it_has_moved() {
+    let memory = Memory::default();
+    let mut table = memory.open(1).expect("writable");
+    assert_eq!(table.commit(&export(&table, 0).expect("writable")).expect("writable"), Outcome::Committed);
+    let [source] = &files(&table)[..] else { panic!("there is one file") };
+    // The first merge stages a file, and the second moves it.
+    for _ in 0..2 {
+        let change = merge(&mut table).expect("writable").expect("there is a file");
+        assert_eq!(table.commit(&change).expect("writable"), Outcome::Committed);
+        assert_eq!(memory.data_files().len(), 2);
+    }
+    assert!(!memory.data_files().contains(&source.path));
+
+    // A writer that starts from a checkpoint knows of the grace too.
+    for _ in 0..CHECKPOINT_EVERY {
+        assert_eq!(table.commit(&table.begin()).expect("writable"), Outcome::Committed);
+    }
+    let mut other = memory.open(2).expect("readable");
+    assert_eq!(other.sweep(Sweep::SparingReaders).expect("writable"), 0);
+    memory.bucket().now_ms = Timestamp(0).plus(READER_GRACE).millis();
+    assert_eq!(other.sweep(Sweep::SparingReaders).expect("writable"), 1);
 }
 
 #[test]

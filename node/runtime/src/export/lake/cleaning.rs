@@ -77,6 +77,16 @@ impl Cleaning {
     }
 }
 
+/// Why files are rewritten.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    /// One file may have rows that must go.
+    Clean,
+    Merge,
+    /// A staged file takes the place of its sources.
+    Move,
+}
+
 /// The rows of some files that stay.
 struct Remainder {
     rows: FileWriter<Vec<u8>>,
@@ -126,7 +136,7 @@ impl Lake {
                 self.remove(open, files)?;
             }
             for file in mixed.chunks(1).take_while(|_| has_same_holds()) {
-                unreadable.absorb(self.rewrite(open, file, &duties))?;
+                unreadable.absorb(self.rewrite(open, file, &duties, Purpose::Clean))?;
             }
         }
     }
@@ -135,12 +145,36 @@ impl Lake {
     pub(super) fn merge(&self, class: Class) -> Result<(), LakeError> {
         let mut unreadable = Unreadable::default();
         let mut merge_next = |open: &mut OpenTable<'_>| {
-            let readable = open.table.snapshot().files().filter(|file| !unreadable.has(file));
-            let Some(files) = next_merge(readable, clock::now()) else { return Ok(false) };
-            unreadable.absorb(self.rewrite(open, &files, &self.duties(class, &[])?)).map(|()| true)
+            let now = clock::now();
+            let readable = || open.table.snapshot().files().filter(|file| !unreadable.has(file));
+            let to_move = readable().find(|file| file.is_due_to_move(now)).cloned();
+            let (files, purpose) = match (to_move, next_merge(readable(), now)) {
+                (Some(file), _) => (vec![file], Purpose::Move),
+                (None, Some(files)) => (files, Purpose::Merge),
+                (None, None) => return Ok(false),
+            };
+            unreadable.absorb(self.rewrite(open, &files, &self.duties(class, &[])?, purpose)).map(|()| true)
         };
+        self.with_table(class, |open| self.announce_staging(open))?;
         while self.with_table(class, &mut merge_next)? {}
         unreadable.into_result()
+    }
+
+    /// Lets the other writers know that this one can read staged files, even if it has nothing else to commit.
+    fn announce_staging(&self, open: &mut OpenTable<'_>) -> Result<(), LakeError> {
+        if !open.table.snapshot().knows_staging(&self.members.me()) {
+            let outcome = open.table.commit(&open.table.begin())?;
+            tracing::debug!(class = %open.class, ?outcome, "announced that this writer knows staged files");
+        }
+        Ok(())
+    }
+
+    /// Whether no member that writes the table would stop at a staged file, as earlier releases do.
+    fn may_stage(&self, open: &OpenTable<'_>) -> bool {
+        let control = self.members.snapshot();
+        let Some((_, table)) = self.declared(&control, open.class) else { return false };
+        let mut writers = table.writers().map(|(node, _)| node).filter(|node| control.active(node));
+        writers.all(|node| open.table.snapshot().knows_staging(node))
     }
 
     fn remove(&self, open: &mut OpenTable<'_>, files: &[DataFile]) -> Result<(), LakeError> {
@@ -155,7 +189,13 @@ impl Lake {
     }
 
     /// Replaces files of one day by at most one, unless another node is faster.
-    fn rewrite(&self, open: &mut OpenTable<'_>, files: &[DataFile], duties: &Duties) -> Result<(), LakeError> {
+    fn rewrite(
+        &self,
+        open: &mut OpenTable<'_>,
+        files: &[DataFile],
+        duties: &Duties,
+        purpose: Purpose,
+    ) -> Result<(), LakeError> {
         let mut change = open.table.begin();
         let Some(Remainder { rows, removed, has_held, held }) = self.sift(open, files, duties)? else { return Ok(()) };
 
@@ -163,14 +203,17 @@ impl Lake {
         let last = files.iter().map(|file| file.contents.last).max().unwrap_or(Timestamp::MAX);
         let duty = duties.of(&Contents { last, ..rows.contents().clone() }).digest();
         let examination = Examination { duty, released: duties.control.holds().released(), held };
-        if let ([file], 0) = (files, removed) {
+        if let (Purpose::Clean, [file], 0) = (purpose, files, removed) {
             open.examined.insert(file.path.clone(), examination);
             return Ok(());
         }
 
         change.removed = files.to_vec();
         if rows.contents().rows > 0 {
-            let file = open.table.upload(&mut change, rows)?;
+            // Files that have lost rows must not stay.
+            let is_staged = purpose == Purpose::Merge && removed == 0 && self.may_stage(open);
+            let file =
+                if is_staged { open.table.stage(&mut change, rows)? } else { open.table.upload(&mut change, rows)? };
             if has_held {
                 open.examined.insert(file.path.clone(), examination);
             } else {

@@ -6,7 +6,7 @@ use std::ops::Range;
 use vigil_crdt::LogHead;
 use vigil_crdt::control::{Control, TableProgress, TableStep};
 use vigil_lake::DataFile;
-use vigil_lake_parquet::{Outcome, TableError};
+use vigil_lake_parquet::{Outcome, Sweep, TableError};
 use vigil_model::{Class, ClassSet, EventId, LogId, RequestId, ranges};
 use vigil_query::{Permission, TimeRange};
 
@@ -67,7 +67,7 @@ impl Lake {
         }
         if !(reports.is_empty() && purging.is_empty()) {
             // Files that were replaced or never committed may have the events too.
-            open.table.sweep()?;
+            open.table.sweep(Sweep::Thorough)?;
             if !self.settings.old_versions_expire && self.connection.keeps_versions()? {
                 return Err(LakeError::KeepsVersions);
             }

@@ -21,7 +21,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use parking_lot::Mutex;
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{self, Control, Op, TableStep};
-use vigil_lake_parquet::Table;
+use vigil_lake_parquet::{Sweep, Table};
 use vigil_model::ranges::Ranges;
 use vigil_model::{Class, ClassSet, LogId, Timestamp};
 use vigil_settings::LakeSettings;
@@ -171,7 +171,7 @@ impl Lake {
         self.declare(class, &table)?;
         if is_fresh {
             // A crash or an error may have left files behind.
-            table.sweep()?;
+            table.sweep(Sweep::SparingReaders)?;
         }
         let result =
             work(&mut OpenTable { class, table: &mut table, examined: tables.examined.entry(class).or_default() });

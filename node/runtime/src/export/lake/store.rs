@@ -6,6 +6,7 @@ use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use vigil_client::{ColdStorageTransport, Outbound};
 use vigil_crdt_object_store::{Objects, ObjectsError, StoreLocation};
+use vigil_lake::STAGING_DIRECTORY;
 use vigil_lake::limits::{COMMIT_BYTES_MAX, FILE_BYTES_MAX};
 use vigil_lake_parquet::{Store, StoreError};
 use vigil_model::{Class, Timestamp};
@@ -122,6 +123,7 @@ impl Store for TableStore {
     }
 
     fn remove_unfinished(&self) -> Result<(), StoreError> {
+        self.wait(self.objects.remove_unfinished(&self.path(STAGING_DIRECTORY)))?;
         self.wait(self.objects.remove_unfinished_in_partitions(self.class.name()))
     }
 

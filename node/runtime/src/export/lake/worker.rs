@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use vigil_crdt::control::Control;
+use vigil_lake_parquet::Sweep;
 use vigil_model::{Backoff, Class, LogId};
 
 use super::Lake;
@@ -22,7 +23,7 @@ const GATHER: Duration = Duration::from_millis(100);
 const RETRY: Duration = Duration::from_secs(2);
 /// Minimum time between passes that a lack of disk space asks for.
 const URGENT_PAUSE: Duration = Duration::from_secs(5);
-/// How often to delete files that another node's crash has left, in case that node never returns.
+/// How often to delete the files that were kept for their readers, and those that another node's crash has left.
 const SWEEP_EVERY: Duration = Duration::from_secs(60 * 60);
 
 pub(super) struct Worker {
@@ -181,7 +182,7 @@ impl Lake {
         }
         defer(self.with_table(class, |open| self.settle(open, &[])))?;
         if sweeps {
-            self.with_table(class, |open| Ok(open.table.sweep()?))?;
+            self.with_table(class, |open| Ok(open.table.sweep(Sweep::SparingReaders)?))?;
         }
         if self.exports(class) {
             let gaps = self.gaps(class)?;
