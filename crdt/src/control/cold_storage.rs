@@ -3,6 +3,12 @@
 //! An author may list only objects of its own logs, or replace those of a removed member. Of two objects with the same
 //! blocks, the one with more erased records wins, then the one with the higher hash. Objects all of whose
 //! blocks have a retention mark have expired, and are no longer listed.
+//!
+//! A removed member writes no retention marks. Another member ends its objects instead, by replacing each with an *end
+//! mark*: a listing without bytes. Earlier releases keep the object in its place, because that outranks it.
+
+use std::ops::Range;
+use std::sync::Arc;
 
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, Epoch, Hash, LogId, NodeId, Reader, RecordBuilder, Timestamp, Value, put_varint};
@@ -41,17 +47,37 @@ impl ColdObject {
     fn key(&self) -> (LogId, Class, u64, u64) {
         (self.log, self.class, self.from, self.until)
     }
+
+    /// Returns the listing that ends this object of a removed member.
+    #[must_use]
+    pub fn end_mark(&self) -> ColdObject {
+        ColdObject { records: 0, erased: 0, bytes: 0, hash: Hash([0; 32]), ..*self }
+    }
+
+    /// Whether it says that its blocks have expired, instead of describing an object.
+    pub fn is_end_mark(&self) -> bool {
+        *self == self.end_mark()
+    }
 }
 
 /// Every object that was listed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ColdObjects(SharedMap<(LogId, Class, u64, u64), ColdObject>);
+pub struct ColdObjects {
+    listed: SharedMap<(LogId, Class, u64, u64), ColdObject>,
+    /// The blocks of all end marks. They count only for the logs of removed members.
+    ended: SharedMap<(LogId, Class), Arc<[Range<u64>]>>,
+}
 
 impl ColdObjects {
     pub(super) fn add(&mut self, record: &StoredRecord) {
         let (Op::ColdObjects { objects } | Op::ReplaceObjects { objects }) = &*record.op else { return };
         for object in objects {
-            let stands = self.0.get_or_insert_with(object.key(), || *object);
+            if object.is_end_mark() {
+                let ended = self.ended.get_or_insert_with((object.log, object.class), Arc::default);
+                *ended = ranges::union(ended, std::slice::from_ref(&(object.from..object.until))).into();
+                continue;
+            }
+            let stands = self.listed.get_or_insert_with(object.key(), || *object);
             if (stands.erased, stands.hash) < (object.erased, object.hash) {
                 *stands = *object;
             }
@@ -59,14 +85,32 @@ impl ColdObjects {
     }
 
     fn of(&self, log: &LogId, class: Class) -> impl Iterator<Item = &ColdObject> {
-        self.0.range((*log, class, 0, 0)..=(*log, class, u64::MAX, u64::MAX)).map(|(_, object)| object)
+        self.listed.range((*log, class, 0, 0)..=(*log, class, u64::MAX, u64::MAX)).map(|(_, object)| object)
     }
 }
 
 impl Control {
+    /// Returns the seqs of a removed member's log whose objects another member has ended.
+    pub(super) fn ended_objects(&self, log: &LogId, class: Class) -> &[Range<u64>] {
+        match self.evidence().cold_objects.ended.get(&(*log, class)) {
+            Some(ended) if !self.active(&log.node) => ended,
+            _ => &[],
+        }
+    }
+
+    /// Returns each log and class for which there are such seqs.
+    pub(super) fn logs_with_ended_objects(&self) -> impl Iterator<Item = (LogId, Class)> {
+        self.evidence().cold_objects.ended.iter().map(|(key, _)| *key).filter(|(log, _)| !self.active(&log.node))
+    }
+
+    /// Whether `other` has the same end marks.
+    pub(super) fn has_end_marks_of(&self, other: &Control) -> bool {
+        self.evidence().cold_objects.ended == other.evidence().cold_objects.ended
+    }
+
     /// Returns all unexpired objects, by log, class and block.
     pub fn cold_objects(&self) -> impl Iterator<Item = &ColdObject> {
-        let all = self.evidence().cold_objects.0.values();
+        let all = self.evidence().cold_objects.listed.values();
         self.unexpired(all)
     }
 

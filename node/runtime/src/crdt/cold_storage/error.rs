@@ -35,6 +35,13 @@ pub(crate) enum ColdStorageError {
     // Reading an object.
     #[error("object {name} is gone")]
     Gone { name: String },
+    #[error("object {name} is not in this node's cold storage; ask {author}, which may use another store")]
+    InOtherStore { name: String, author: String },
+    #[error(
+        "object {name} is not in this node's cold storage, and {author}, which uploaded it, was removed; copy it here \
+         from the store that {author} used"
+    )]
+    LeftWithAuthor { name: String, author: String },
     #[error("object {name} is damaged or foreign, and is not used: {source}")]
     Damaged { name: String, source: InvalidObject },
     #[error("object {name} is in an offline storage class such as Glacier, and must be restored first")]

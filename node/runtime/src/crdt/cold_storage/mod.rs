@@ -7,6 +7,7 @@
 
 mod cache;
 mod damaged_objects;
+mod departure;
 mod encryption;
 mod erase;
 mod erased_series;
@@ -20,6 +21,7 @@ mod object;
 mod orphans;
 mod pack;
 mod query;
+mod removed_members;
 mod repair;
 mod search;
 mod status;
@@ -58,6 +60,7 @@ pub(crate) use self::search::ColdMatches;
 pub(crate) use self::status::ColdStorageService;
 use self::status::ColdStorageTracker;
 pub(crate) use self::worker::ColdStorageWorker;
+use crate::base::calls::Calls;
 use crate::base::cluster::identity::Identity;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
@@ -87,6 +90,7 @@ pub(crate) struct ColdStorage {
     store: Arc<dyn LogStore>,
     members: Arc<Members>,
     admin: Admin,
+    calls: Calls,
     rows: Arc<PeerRows>,
     shared: Arc<Shared>,
     retention: Arc<RetentionTracker>,
@@ -121,13 +125,14 @@ impl ColdStorage {
         let identity = &foundation.identity;
         let cluster = identity.home.cluster;
         let packer = Packer { cluster, node: identity.log.node, layout: Layout::Frames, trees: BTreeMap::new() };
-        Arc::new(ColdStorage {
+        let cold_storage = Arc::new(ColdStorage {
             settings: foundation.settings.cold_storage.clone(),
             outbound: foundation.settings.outbound.clone(),
             identity: identity.clone(),
             store: foundation.store.clone(),
             members: foundation.members.clone(),
             admin: foundation.admin.clone(),
+            calls: foundation.calls.clone(),
             rows: foundation.rows.clone(),
             shared: foundation.shared.clone(),
             retention,
@@ -144,7 +149,9 @@ impl ColdStorage {
             encryption: Encryption::default(),
             transfers: Arc::new(Semaphore::new(COLD_TRANSFER_PERMITS as usize)),
             tracker: ColdStorageTracker { broken, ..ColdStorageTracker::default() },
-        })
+        });
+        cold_storage.serve_departures(&foundation.calls);
+        cold_storage
     }
 
     /// Returns whether cold storage is configured.
@@ -210,7 +217,7 @@ impl ColdStorage {
         let objects = self.opened()?;
         let name = name(listed);
         let opened = match self.wait(objects.size(&name))? {
-            None => Err(self.objects().err().unwrap_or_else(|| ColdStorageError::Gone { name: name.clone() })),
+            None => Err(self.objects().err().unwrap_or_else(|| self.not_found(listed))),
             Some(size) => {
                 let bytes = if has_size(listed, size) { self.download(&name, listed.bytes)? } else { None };
                 let bytes = bytes.unwrap_or_default();
@@ -229,6 +236,19 @@ impl ColdStorage {
             Err(_) => drop(self.check(listed)),
         }
         opened
+    }
+
+    /// Returns the error for an object that this node's store does not have.
+    fn not_found(&self, listed: &ColdObject) -> ColdStorageError {
+        let name = name(listed);
+        let author = listed.log.node;
+        if author == self.members.me() {
+            return ColdStorageError::Gone { name };
+        }
+        match self.members.snapshot().active(&author) {
+            true => ColdStorageError::InOtherStore { name, author: self.members.name(&author) },
+            false => ColdStorageError::LeftWithAuthor { name, author: self.members.name(&author) },
+        }
     }
 
     /// Reads and decrypts an object with at most `most` bytes of content; `None` if it does not exist.

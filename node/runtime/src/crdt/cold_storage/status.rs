@@ -1,16 +1,20 @@
 //! Status and metrics of cold storage.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use vigil_backend::{Boxed, ClusterFailure, EncryptArchive, FailureKind, Metrics, ObjectStatus, TierStatus, fail};
 use vigil_crdt::control::ColdObject;
+use vigil_model::ranges::{self, Ranges};
+use vigil_model::units::events_text;
+use vigil_model::{Class, LogId, NodeId};
 
 use super::ColdStorage;
 use super::damaged_objects::Broken;
 use super::frozen::Awaited;
-use super::object::name;
+use super::object::{ObjectName, name};
 use crate::base::task::{blocking, flat};
 
 /// Maximum number of objects that the status asks to restore.
@@ -42,6 +46,9 @@ pub(super) struct ColdStorageTracker {
     /// Objects found damaged or missing.
     pub(super) broken: Mutex<Broken>,
     pub(super) awaited: Mutex<Awaited>,
+    /// The objects of each removed member that were not in this node's store at the last pass, sorted as they are
+    /// listed.
+    pub(super) not_in_store: Mutex<BTreeMap<NodeId, Vec<ColdObject>>>,
     /// Whether the bucket was found to keep old versions.
     pub(super) keeps_versions: AtomicBool,
 }
@@ -86,6 +93,14 @@ impl ColdStorage {
             let member = self.members.name(member);
             notes.push(format!("new objects hold rows, which take more space, until {member} is upgraded or connects"));
         }
+        for (author, objects) in self.tracker.not_in_store.lock().iter() {
+            notes.push(format!(
+                "the objects with {} of the removed member {} are not in this store; unless another member's store has \
+                 them, copy the directory {author} here from the store that it used",
+                events_text(objects.iter().map(|object| object.records).sum()),
+                self.members.name(author),
+            ));
+        }
         notes.extend(self.encryption_warnings());
         notes.extend(self.other_recovery_keys());
         notes
@@ -123,8 +138,25 @@ impl ColdStorage {
     pub(crate) fn reachable_objects(&self) -> (Vec<ColdObject>, Vec<ColdObject>) {
         let control = self.members.snapshot();
         let broken = self.tracker.broken.lock();
-        let reachable = control.cold_objects().filter(|object| self.is_on() || control.active(&object.log.node));
-        reachable.copied().partition(|object| !broken.names().contains(&name(object)))
+        let not_in_store = self.tracker.not_in_store.lock();
+        let is_elsewhere = |object: &ColdObject| {
+            not_in_store
+                .get(&object.log.node)
+                .is_some_and(|all| all.binary_search_by_key(&ObjectName::of(object), ObjectName::of).is_ok())
+        };
+        let is_reachable =
+            |object: &&ColdObject| control.active(&object.log.node) || (self.is_on() && !is_elsewhere(object));
+        control.cold_objects().filter(is_reachable).copied().partition(|object| !broken.names().contains(&name(object)))
+    }
+
+    /// Returns the seqs of each log whose bodies of a class are in intact objects that some member can read.
+    pub(crate) fn archived_within_reach(&self, class: Class) -> BTreeMap<LogId, Ranges> {
+        let mut archived: BTreeMap<LogId, Ranges> = BTreeMap::new();
+        let (intact, _) = self.reachable_objects();
+        for object in intact.iter().filter(|object| object.class == class) {
+            archived.entry(object.log).or_default().push(object.from..object.until);
+        }
+        archived.into_iter().map(|(log, seqs)| (log, ranges::normalise(seqs))).collect()
     }
 
     /// Adds the current values to a scrape.

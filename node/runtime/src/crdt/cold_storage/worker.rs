@@ -16,6 +16,7 @@ use super::error::ColdStorageError;
 use super::lost::only_in_cold_storage;
 use super::orphans::Orphans;
 use super::pack::{self, ErasureFilter, Limits};
+use super::removed_members::RemovedMembers;
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::headers::sealed;
@@ -65,6 +66,7 @@ pub(crate) struct ColdStorageWorker {
     lost_check_due: Instant,
     orphans: Orphans,
     orphan_check_due: Instant,
+    removed_members: RemovedMembers,
     pass_due: Instant,
     /// The recovery key at the last pass. A new one ends the wait for it, and has the store marked at once.
     recovery_key: Option<RecoveryKey>,
@@ -120,6 +122,7 @@ impl ColdStorageWorker {
             lost_check_due: Instant::now() + LOST_CHECK_INTERVAL,
             orphans: Orphans::default(),
             orphan_check_due: Instant::now() + ORPHAN_CHECK_INTERVAL,
+            removed_members: RemovedMembers::default(),
             pass_due: Instant::now(),
             recovery_key: None,
             backoff: Backoff::doubling(RETRY, PAUSE.1 / 2),
@@ -184,13 +187,18 @@ impl ColdStorageWorker {
                 problems.extend(self.pack(head, *class, now).err());
             }
         }
-        if classes.iter().any(|class| self.keep(*class, false).is_some()) {
+        let mut trusted_now = None;
+        if classes.iter().any(|class| self.cold_storage.age_limit(*class, false).is_some()) {
             let peer_time = heads.iter().filter(|head| head.log.node != me).map(sealed).max();
             match self.clock_guard.check(now, self.last_sealed, peer_time) {
-                Ok(()) => problems.extend(self.end(&classes, now).err()),
+                Ok(()) => {
+                    trusted_now = Some(now);
+                    problems.extend(self.end(&classes, now).err());
+                }
                 Err(jump) => problems.push(jump.into()),
             }
         }
+        problems.extend(self.removed_members.tend(&self.cold_storage, trusted_now).err());
         problems.extend(self.sweep_if_due().err());
         problems.extend(self.cold_storage.count_plain_objects().err());
         for head in &heads {
@@ -290,15 +298,6 @@ impl ColdStorageWorker {
         Ok(())
     }
 
-    /// Returns the age at which this thread ends an object. Retention does that by itself if it has the object's headers.
-    fn keep(&self, class: Class, has_headers: bool) -> Option<Duration> {
-        let of_retention = self.cold_storage.retention.longest_age(class).filter(|_| !has_headers);
-        let rules = self.cold_storage.retention.rules();
-        // `archive.keep` changes only at a restart, so reloaded rules may keep events for longer. An ambiguous one may too.
-        let agrees_with_rules = |keep: &Duration| rules.ambiguous.is_empty() && !rules.keep_longer_than(class, *keep);
-        self.cold_storage.settings.keep.filter(agrees_with_rules).into_iter().chain(of_retention).min()
-    }
-
     /// Retires old objects for all nodes, unless a legal hold may cover them.
     fn end(&self, classes: &[Class], now: Timestamp) -> Result<(), ColdStorageError> {
         let control = self.cold_storage.members.snapshot();
@@ -310,11 +309,14 @@ impl ColdStorageWorker {
             let blocks = self.cold_storage.store.log_head(&log).map_or(0, |head| head.seq + 1);
             for class in classes {
                 let has_headers = control.cold_objects_of(&log, *class).all(|object| object.until <= blocks);
-                let Some(before) = self.keep(*class, has_headers).map(|keep| now.minus(keep)) else { continue };
+                let Some(before) = self.cold_storage.age_limit(*class, has_headers).map(|keep| now.minus(keep)) else {
+                    continue;
+                };
                 // The samples of the following objects may need the definitions in this one.
                 let before = if *class == Class::Metrics { before.minus(NUMBERING_TIME_MAX) } else { before };
                 let ends = control.cold_objects_of(&log, *class).take_while(|object| {
-                    self.aged_from(object) < before && !legal_holds.may_keep(*class, object.first, object.last)
+                    self.cold_storage.aged_from(object) < before
+                        && !legal_holds.may_keep(*class, object.first, object.last)
                 });
                 over.extend(ends.map(|object| object.until).max().map(|until| (log, *class, until)));
             }
@@ -340,7 +342,7 @@ impl ColdStorageWorker {
         let mut end = floor;
         for object in control.cold_objects_of(&head.log, class).filter(|object| object.until > floor) {
             let next = ranges::containing(&dropped, end).map_or(end, |range| range.end);
-            if object.from > next || self.aged_from(object) >= before {
+            if object.from > next || self.cold_storage.aged_from(object) >= before {
                 break;
             }
             end = object.until;
@@ -379,14 +381,6 @@ impl ColdStorageWorker {
         checked
     }
 
-    /// Returns the time from which an object ages: that of its newest event, but no later than its arrival.
-    fn aged_from(&self, object: &ColdObject) -> Timestamp {
-        let store = &self.cold_storage.store;
-        let last_block = store.log_number(&object.log).map(|log| BlockRef { log, seq: object.until - 1 });
-        let header = last_block.and_then(|block| store.header(block).ok().flatten());
-        header.map_or(object.last, |signed| object.last.min(signed.header.sealed.time()))
-    }
-
     fn retire(&self, log: LogId, class: Class, until: u64) {
         let seqs = std::iter::once(0..until).collect();
         // If the core thread is gone, the process is exiting.
@@ -408,6 +402,27 @@ impl ColdStorageWorker {
             self.retire(*log, *class, *until);
         }
         self.lost = lost;
+    }
+}
+
+impl ColdStorage {
+    /// Returns the age at which the worker ends an object. Retention does that by itself if it has the object's
+    /// headers.
+    pub(super) fn age_limit(&self, class: Class, has_headers: bool) -> Option<Duration> {
+        let of_retention = self.retention.longest_age(class).filter(|_| !has_headers);
+        let rules = self.retention.rules();
+        // `archive.keep` changes only at a restart, so reloaded rules may keep events for longer. An ambiguous one may
+        // too.
+        let agrees_with_rules = |keep: &Duration| rules.ambiguous.is_empty() && !rules.keep_longer_than(class, *keep);
+        self.settings.keep.filter(agrees_with_rules).into_iter().chain(of_retention).min()
+    }
+
+    /// Returns the time from which an object ages: that of its newest event, but no later than its arrival.
+    pub(super) fn aged_from(&self, object: &ColdObject) -> Timestamp {
+        let store = &self.store;
+        let last_block = store.log_number(&object.log).map(|log| BlockRef { log, seq: object.until - 1 });
+        let header = last_block.and_then(|block| store.header(block).ok().flatten());
+        header.map_or(object.last, |signed| object.last.min(signed.header.sealed.time()))
     }
 }
 

@@ -45,7 +45,7 @@ impl BodyInfo {
 
     /// Reads a body's metadata; `None` if the block has no body of the class. If the header is unreadable, the next
     /// readable one tells how old the block is at least.
-    pub(super) fn read(store: &dyn LogStore, head: &LogHead, class: Class, seq: u64) -> Option<BodyInfo> {
+    pub(crate) fn read(store: &dyn LogStore, head: &LogHead, class: Class, seq: u64) -> Option<BodyInfo> {
         let header = |seq| store.header(BlockRef { log: head.number, seq }).ok().flatten();
         if let Some(signed) = header(seq) {
             return BodyInfo::of(&signed.header, class);

@@ -1,0 +1,127 @@
+//! Tests what becomes of a member's events in cold storage when it is removed or leaves.
+
+use std::path::Path;
+use std::process::Command;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use serde_json::{Value, json};
+use vigil_model::Timestamp;
+use vigil_tests::{Cluster, Site, dated_events, files_with, run};
+
+const DAY: i64 = 86_400;
+const COUNT: (&str, &str) = ("q", "* | stats count() as n");
+
+fn settings(store: &Path) -> String {
+    format!(
+        "archive: {{to: 'file://{}', after: 1s, keep_local: 1s, query: always, query_wait: 10m}}\n",
+        store.display()
+    )
+}
+
+fn get(site: &Site, path: &str, parameters: &[(&str, &str)]) -> Value {
+    site.client().get(path, parameters).expect("reachable").json()
+}
+
+fn wait_archived(site: &Site, events: u64) {
+    site.wait_equal(events, |site| get(site, "/v1/archive", &[])["events"].clone());
+}
+
+fn whole_count(site: &Site) -> Value {
+    site.whole_answer("/v1/query", &[COUNT])["rows"][0]["n"].clone()
+}
+
+/// Removes a member, and returns what the command says.
+fn remove(site: &Site, name: &str) -> String {
+    let output = run(&["peers", "remove", name, "--yes", "--url", &site.node().url]);
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8_lossy(&output.stderr).into_owned()
+}
+
+#[test]
+fn a_removal_and_later_answers_name_the_events_that_are_only_in_the_folder_of_the_departed() {
+    let stores = [0, 1, 2].map(|_| tempfile::tempdir().expect("a place for tests"));
+    let [of_author, of_b, of_c] = stores.each_ref().map(|store| settings(store.path()));
+    let cluster = Cluster::asking_members(&[("author", &of_author), ("b", &of_b), ("c", &of_c)]);
+    cluster.place("logs", 2);
+    let author = &cluster.sites[0];
+    let (holder, stays) = if author.holders("logs", "author").contains(&"b".to_owned()) { ("b", 2) } else { ("c", 1) };
+    let survivor = &cluster.sites[stays];
+    author.client().ingest(&dated_events(0..400, "old", -DAY));
+    wait_archived(survivor, 400);
+    author.wait_equal(0, |site| site.records_here("logs"));
+
+    let said = remove(survivor, holder);
+    assert!(said.contains("keeps all its events") && !said.contains("warning"), "{said}");
+    let said = remove(survivor, "author");
+    assert!(!said.contains("keeps all") && said.contains("400 events of author are only in a cold storage"), "{said}");
+    let answer = get(survivor, "/v1/query", &[COUNT]);
+    assert_eq!(answer["complete"], false);
+    assert!(answer["missing"].to_string().contains("author, which uploaded it, was removed"), "{answer}");
+    survivor.wait("the status names them", |site| {
+        get(site, "/v1/archive", &[])["notes"].to_string().contains("400 events of the removed member author")
+    });
+
+    // The remedy that all of them name.
+    let key = get(author, "/v1/cluster", &[])["node"].as_str().expect("a key").to_owned();
+    let copied = Command::new("cp").arg("-r").arg(stores[0].path().join(key)).arg(stores[stays].path()).status();
+    assert!(copied.expect("cp can be run").success());
+    assert_eq!(whole_count(survivor), 400);
+}
+
+#[test]
+fn a_node_that_has_left_says_that_its_archived_events_stayed_behind() {
+    let store = tempfile::tempdir().expect("a place for tests");
+    let shared = settings(store.path());
+    let cluster = Cluster::asking_members(&[("hq", &shared), ("shop", &shared)]);
+    let shop = &cluster.sites[1];
+    shop.client().ingest(&dated_events(0..100, "old", -DAY));
+    wait_archived(&cluster.sites[0], 100);
+    cluster.wait_records("logs", 0);
+
+    let (_, left) = shop.post("/v1/leave", "");
+    assert_eq!((&left["drained"], &left["lost_events"]), (&json!(true), &json!(0)), "{left}");
+    shop.wait("it is alone", |site| site.cluster().is_some_and(|it| it["members"] == 1 && it["fenced"] == ""));
+    let ask = |site: &Site| site.client().get("/v1/query", &[COUNT]).map(|answer| answer.json()).unwrap_or_default();
+    let is_named = |answer: &Value| answer["missing"][0]["reason"].to_string().contains("former_cluster");
+    let answer = shop.wait_for("its answer names them", ask, is_named);
+    assert_eq!((&answer["complete"], &answer["missing"][0]["behind_events"]), (&json!(false), &json!(100)));
+    assert_eq!(get(shop, "/v1/query", &[COUNT, ("from", "-1h")])["complete"], true);
+    assert_eq!(whole_count(&cluster.sites[0]), 100);
+}
+
+#[test]
+fn the_objects_of_a_removed_member_expire_unless_a_hold_or_a_longer_rule_keeps_them() {
+    let store = tempfile::tempdir().expect("a place for tests");
+    let with_age = |age: &str| settings(store.path()) + &format!("retention: {{grace: 0s, logs: {{age: {age}}}}}\n");
+    let without_rule = settings(store.path());
+    let mut cluster =
+        Cluster::asking_members(&[("hq", &without_rule), ("office", &with_age("20d")), ("shop", &without_rule)]);
+    let mut archived = 0;
+    for days in [40, 30, 10] {
+        cluster.sites[2].client().ingest(&dated_events(0..50, "old", -days * DAY));
+        archived += 50;
+        wait_archived(&cluster.sites[0], archived);
+    }
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs().cast_signed();
+    let hold = json!({"name": "case-7", "to": Timestamp::from_millis((now - 35 * DAY) * 1_000).to_string()});
+    let (code, hold) = cluster.sites[0].post("/v1/privacy/holds", &hold.to_string());
+    assert_eq!(code, 200, "{hold}");
+    cluster.wait_same_headers();
+    assert!(remove(&cluster.sites[0], "shop").contains("keeps all its events"));
+    cluster.sites[2].kill();
+
+    // The hold keeps the oldest object, and the rule of the office the newest.
+    cluster.sites[0].restart_with_settings(&with_age("5d"));
+    let hq = &cluster.sites[0];
+    let stored_objects = |_: &Site| files_with(store.path(), "VIGILIDX").len();
+    hq.wait_equal(2, stored_objects);
+    wait_archived(hq, 100);
+    assert_eq!(whole_count(hq), 100);
+
+    assert_eq!(hq.delete("/v1/privacy/holds/case-7").0, 200);
+    hq.wait_equal(1, stored_objects);
+    for site in cluster.running() {
+        wait_archived(site, 50);
+        assert_eq!(whole_count(site), 50);
+    }
+}
