@@ -50,7 +50,7 @@ impl Elsewhere {
             class,
             supervisor: supervisor.clone(),
             inventory: inventory.transpose().map_err(source_error)?,
-            cold: Arc::new(queries.cold_storage.open_for_statistics(class)),
+            cold: Arc::new(queries.cold_storage.open_for_statistics(class).seen_up_to(queries.buffer.local_seq())),
             reads_cold_storage: queries.cold_storage.is_in_every_query(),
             answered: Mutex::default(),
         })
@@ -137,6 +137,12 @@ impl Elsewhere {
     /// Returns what retention and cold storage have kept from the read. Call it last, so that it also names the bodies
     /// that left the disk meanwhile.
     pub(crate) fn gaps(&self, time: &TimeRange) -> Vec<Missing> {
+        let mut missing = self.gaps_of_this_cluster(time);
+        missing.extend(self.queries.former_cluster.missing(self.class, time));
+        missing
+    }
+
+    fn gaps_of_this_cluster(&self, time: &TimeRange) -> Vec<Missing> {
         let Queries { retention, store, members, cold_storage, remote, .. } = &*self.queries;
         let Some(inventory) = &self.inventory else {
             let deleted = retention.gaps.missing(&**store, members, self.class, time);

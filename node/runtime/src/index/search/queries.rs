@@ -27,6 +27,7 @@ use crate::base::task::blocking;
 use crate::base::writing::memory_buffer::MemoryBuffer;
 use crate::crdt::cold_storage::{ColdStorage, FetchedData};
 use crate::crdt::erased::mask::{ErasureMask, read_whole};
+use crate::crdt::former_cluster::FormerCluster;
 use crate::crdt::retention::RetentionTracker;
 use crate::index::indexing::follower::Published;
 use crate::index::reader::LogReader;
@@ -57,6 +58,7 @@ pub(crate) struct Queries {
     pub(crate) rows: Arc<PeerRows>,
     pub(crate) shared: Arc<Shared>,
     pub(crate) cold_storage: Arc<ColdStorage>,
+    pub(crate) former_cluster: FormerCluster,
     /// Knows what was deleted here, which results report.
     pub(crate) retention: Arc<RetentionTracker>,
     pub(crate) remote: Arc<Remote>,
@@ -201,7 +203,8 @@ impl Queries {
         let mut coverage = self.coverage(class, asks_members, request.sensitive);
         let copies = self.span_copies(request, asks_members, supervisor)?;
         let spread = if asks_members { Spread::of(self, request, &copies)? } else { None };
-        let cold = Arc::new(self.cold_storage.open_for_query(request, supervisor.stop_flag()));
+        let seen = request.cursor.as_ref().map_or_else(|| self.buffer.local_seq(), |cursor| cursor.local_seq);
+        let cold = Arc::new(self.cold_storage.open_for_query(request, supervisor.stop_flag()).seen_up_to(seen));
         let frontier = self.shared.machine.lock().frontier;
         let source = copies.hidden_in(self.source());
         let (mut answer, report) =
@@ -220,6 +223,10 @@ impl Queries {
         });
         if report.is_none_or(|report| report.lacks_archived) {
             missing.extend(self.cold_storage.missing(&cold, &time));
+        }
+        // An erasure answers for this cluster only.
+        if reach == Reach::Cluster {
+            missing.extend(self.former_cluster.missing(class, &time));
         }
         let local_seq = answer.local_seq;
         Ok(QueryAnswer { answer, frontier, local_seq, as_of, missing })
