@@ -13,6 +13,9 @@ pub trait BackupBackend: Send + Sync {
     /// Writes a backup on this machine. Runs to completion even if the future is dropped.
     fn backup(&self, request: BackupRequest) -> Boxed<'static, Result<BackupDone, ClusterFailure>>;
 
+    /// Lets every member make a backup or verify its newest one, and judges them together. Runs to completion too.
+    fn backup_set(&self, task: BackupSetTask) -> Boxed<'static, Result<BackupSet, ClusterFailure>>;
+
     /// Returns the progress of the running backup.
     fn backing_up(&self) -> BackupProgress;
 
@@ -102,9 +105,65 @@ pub struct BackupDone {
     /// Number of events that are only in cold storage and therefore not in the backup.
     #[serde(default)]
     pub archived: u64,
+    /// Number of events that are neither in the backup nor in cold storage, because only other members hold them.
+    #[serde(default)]
+    pub lacking: u64,
     /// Why the backup may not survive a failure of the node's disk.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub remark: Option<String>,
+}
+
+/// What each member does for a set of backups, in the directory that its setting `backup.to` names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BackupSetTask {
+    Make,
+    /// Reads every file of its newest backup.
+    Verify,
+}
+
+/// One backup of each member, judged together.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
+pub struct BackupSet {
+    /// Whether every unexpired event that any member had sealed by `as_of` is in one of the backups or in cold storage.
+    pub whole: bool,
+    /// The time of the oldest backup, RFC 3339. Null if no backup counts.
+    #[schemars(extend("format" = "date-time"))]
+    pub as_of: Option<String>,
+    /// All members, by name.
+    pub members: Vec<MemberBackup>,
+    /// What the set lacks.
+    pub missing: Vec<BackupGap>,
+    /// Whether a backup leaves out events because they are in cold storage.
+    pub needs_archive: bool,
+}
+
+/// A member's part of a set of backups.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
+pub struct MemberBackup {
+    /// The member's key.
+    pub node: String,
+    /// The member's name.
+    pub name: String,
+    /// The backup's directory on the member's machine. Null if there is none.
+    pub path: Option<String>,
+    /// When it was made, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
+    pub made: Option<String>,
+    /// Lower bound on the number of events of all classes in it.
+    pub events: u64,
+    /// Why the member has no backup that counts. Null if it has one.
+    pub problem: Option<String>,
+}
+
+/// Events of one member that a set of backups lacks.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
+pub struct BackupGap {
+    /// The name of the member that accepted them.
+    pub name: String,
+    /// The number of events in the affected blocks, of which the set may have some. Null if unknown.
+    pub events: Option<u64>,
+    /// What is lacking, in words.
+    pub reason: String,
 }
 
 /// `GET /v1/redundancy`: counts events of the classes logs, metrics and traces. An event may be in several places.

@@ -6,7 +6,8 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use vigil_backend::{
-    Backend, BackupBackend, BackupDone, BackupProgress, BackupRequest, ClusterFailure, FailureKind, Redundancy,
+    Backend, BackupBackend, BackupDone, BackupProgress, BackupRequest, BackupSet, BackupSetTask, ClusterFailure,
+    FailureKind, Redundancy,
 };
 
 use crate::app::App;
@@ -43,10 +44,21 @@ pub(super) fn routes(api: &mut Routes) {
             .example(json_text!({ "path": "/mnt/backup", "with_identity": false, "keep": 7 }));
         op.response(200).json::<BackupDone>().about("The completed backup").example(json_text!({
             "path": "/mnt/backup/20260131T120000.123Z", "files": 43, "bytes": 187000000, "new_bytes": 2100000,
-            "events": 1000000, "archived": 0, "identity": false, "removed": ["/mnt/backup/20260124T120000.045Z"],
-            "took_ms": 812
+            "events": 1000000, "archived": 0, "lacking": 0, "identity": false,
+            "removed": ["/mnt/backup/20260124T120000.045Z"], "took_ms": 812
         }));
         op.errors(&[400, 409]);
+    });
+    api.post("/v1/backup/cluster", Need::Administer, make_set, |op| {
+        op.id("backupCluster").summary("Back up every member, each to its own backup.to");
+        op.details("Responds once all members are done. They continue if the client disconnects.");
+        op.response(200).json::<BackupSet>().about("The backups, and whether they hold all events together");
+        op.errors(&[404]);
+    });
+    api.post("/v1/backup/cluster/verify", Need::Administer, verify_set, |op| {
+        op.id("verifyClusterBackup").summary("Verify the newest backup in every member's backup.to");
+        op.response(200).json::<BackupSet>().about("The backups, and whether they hold all events together");
+        op.errors(&[404]);
     });
     api.get("/v1/redundancy", Need::Operate, redundancy, |op| {
         op.id("redundancy").summary("Count the events that would survive the loss of this node's disk");
@@ -78,6 +90,20 @@ async fn make(State(app): State<Arc<App>>, request: Request) -> Result<Response,
     };
     let made = act.end(&app, made.map_err(Failure::Cluster)).await?;
     Ok(reply::json(StatusCode::OK, &made))
+}
+
+/// `POST /v1/backup/cluster`
+async fn make_set(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    let act = AuditedAction::of("backup.make", &request).with("backup.cluster", "true");
+    let set = backups_of(&*app.backend)?.backup_set(BackupSetTask::Make).await.map_err(Failure::Cluster);
+    Ok(reply::json(StatusCode::OK, &act.end(&app, set).await?))
+}
+
+/// `POST /v1/backup/cluster/verify`
+async fn verify_set(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    let act = AuditedAction::of("backup.verify", &request);
+    let set = backups_of(&*app.backend)?.backup_set(BackupSetTask::Verify).await.map_err(Failure::Cluster);
+    Ok(reply::json(StatusCode::OK, &act.end(&app, set).await?))
 }
 
 /// `GET /v1/backup`

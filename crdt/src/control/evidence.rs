@@ -88,12 +88,20 @@ impl Control {
 
     /// Returns the seq below which bodies of this log and class are retired on all nodes.
     pub fn retired(&self, log: &LogId, class: Class) -> u64 {
-        self.evidence().retired.below(log, class)
+        let marked = self.evidence().retired.below(log, class);
+        if self.ended_objects(log, class).is_empty() {
+            return marked;
+        }
+        ranges::containing(&self.expired(log, class), 0).map_or(0, |prefix| prefix.end)
     }
 
     /// Returns all seqs at which bodies of this log and class are retired on all nodes.
     pub fn expired(&self, log: &LogId, class: Class) -> Ranges {
-        self.evidence().retired.all(log, class)
+        let marked = self.evidence().retired.all(log, class);
+        match self.ended_objects(log, class) {
+            [] => marked,
+            ended => ranges::union(&marked, ended),
+        }
     }
 
     /// Whether all bodies of this log and class at these seqs are retired on all nodes.
@@ -103,11 +111,12 @@ impl Control {
 
     /// Whether `other` has the same retention marks.
     pub fn has_marks_of(&self, other: &Control) -> bool {
-        self.evidence().retired == other.evidence().retired
+        self.evidence().retired == other.evidence().retired && self.has_end_marks_of(other)
     }
 
     /// Returns each log and class of which bodies are retired on all nodes.
     pub fn marked(&self) -> impl Iterator<Item = (LogId, Class)> {
-        self.evidence().retired.keys()
+        let is_unmarked = |(log, class): &(LogId, Class)| self.evidence().retired.all(log, *class).is_empty();
+        self.evidence().retired.keys().chain(self.logs_with_ended_objects().filter(is_unmarked))
     }
 }

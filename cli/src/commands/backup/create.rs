@@ -7,14 +7,15 @@ use clap::Args;
 use crossbeam_channel::{RecvTimeoutError, bounded};
 use vigil_backend::{BackupDone, BackupProgress, BackupRequest};
 use vigil_client::{Client, Exit, Failure, read_json};
-use vigil_model::units::{count_text, events_text, size_round, span_round};
+use vigil_model::units::{count_text, size_round, span_round};
 
+use super::lacks_texts;
 use crate::Context;
 use crate::output::bytes_bar::BytesBar;
 use crate::output::{Paint, print_json};
 
 /// Request timeout; effectively unlimited.
-const TIME_LIMIT: Duration = Duration::from_secs(7 * 24 * 3_600);
+pub(super) const TIME_LIMIT: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// Interval between progress polls.
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
@@ -22,8 +23,11 @@ const POLL_INTERVAL: Duration = Duration::from_millis(300);
 #[derive(Debug, Args)]
 pub(super) struct MakeArgs {
     /// Directory on the node's machine; the backup is created as a subdirectory of it
-    #[arg(value_name = "DEST", required = true)]
+    #[arg(value_name = "DEST", required_unless_present = "cluster")]
     dest: Option<PathBuf>,
+    /// Back up every member, each to the directory in its own setting backup.to, and check that the set is whole
+    #[arg(long, conflicts_with_all = ["dest", "with_identity", "keep"])]
+    pub(super) cluster: bool,
     /// Include the node's secret key: anyone with the backup can then impersonate this node
     #[arg(long)]
     with_identity: bool,
@@ -86,12 +90,7 @@ fn print_summary(context: &Context, done: &BackupDone) {
     if let Some(warning) = &done.warning {
         style.note(&format!("{} {warning}", style.paint_error(Paint::Red, "warning:")));
     }
-    if done.archived > 0 {
-        style.note(&format!(
-            "{} more are in the archive (cold storage) only, not in this backup: keep the cold storage too",
-            events_text(done.archived)
-        ));
-    }
+    lacks_texts(done.lacking, done.archived).iter().for_each(|text| style.note(text));
     if let Some(remark) = &done.remark {
         style.note(&format!("{} {remark}", style.paint_error(Paint::Yellow, "warning:")));
     }

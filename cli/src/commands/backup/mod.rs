@@ -2,12 +2,14 @@
 
 mod create;
 mod list;
+mod set;
 mod verify;
 
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use vigil_client::{Exit, Failure};
+use vigil_model::units::events_text;
 use vigil_runtime::backup_directory::{Backup, BackupError, Manifest, list as backups};
 
 use crate::Context;
@@ -20,8 +22,10 @@ use crate::args::template;
         vigil backup /mnt/backup                  into a new directory there\n  \
         vigil backup /mnt/backup --keep 7         and remove all but the newest seven\n  \
         vigil backup /mnt/backup --with-identity  with the node's secret key\n  \
+        vigil backup --cluster                    every member, each to its own backup.to\n  \
         vigil backup list /mnt/backup\n  \
         vigil backup verify /mnt/backup\n  \
+        vigil backup verify --cluster             whether the members' newest backups hold everything\n  \
         vigil restore /mnt/backup --data-dir /var/lib/vigil\n",
     help_template = template(),
     args_conflicts_with_subcommands = true,
@@ -44,7 +48,12 @@ enum BackupCommand {
     /// Read every file and compare it with the backup's manifest
     Verify {
         /// A backup, or a directory that holds backups
-        dir: PathBuf,
+        #[arg(required_unless_present = "cluster")]
+        dir: Option<PathBuf>,
+        /// Check that the newest backups of all members hold all events together: those in DIR, or else those in each
+        /// member's backup.to
+        #[arg(long)]
+        cluster: bool,
     },
 }
 
@@ -52,7 +61,10 @@ enum BackupCommand {
 pub(crate) fn run(context: &Context, args: &BackupArgs) -> Result<Exit, Failure> {
     match &args.action {
         Some(BackupCommand::List { dir }) => list::run(context, dir),
-        Some(BackupCommand::Verify { dir }) => verify::run(context, dir),
+        Some(BackupCommand::Verify { dir: Some(dir), cluster: false }) => verify::run(context, dir),
+        Some(BackupCommand::Verify { dir: Some(dir), cluster: true }) => set::verify_in(context, dir),
+        Some(BackupCommand::Verify { dir: None, .. }) => set::verify_on_members(context),
+        None if args.make.cluster => set::make(context),
         None => create::run(context, &args.make),
     }
 }
@@ -83,4 +95,22 @@ pub(super) fn signature_text(manifest: &Manifest) -> String {
         Some(node) => format!("signed by node {node}"),
         None => "not signed: unless an earlier release made it, it was changed".to_owned(),
     }
+}
+
+/// Says which events a backup does not have, in one sentence for each place where they are instead.
+pub(super) fn lacks_texts(lacking: u64, archived: u64) -> Vec<String> {
+    let mut texts = Vec::new();
+    if lacking > 0 {
+        texts.push(format!(
+            "it lacks {} that only other members hold; `vigil backup --cluster` backs up all members",
+            events_text(lacking)
+        ));
+    }
+    if archived > 0 {
+        texts.push(format!(
+            "{} more are in the archive (cold storage) only, not in this backup: keep the cold storage too",
+            events_text(archived)
+        ));
+    }
+    texts
 }

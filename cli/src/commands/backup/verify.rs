@@ -5,9 +5,9 @@ use std::path::Path;
 use serde_json::json;
 use vigil_client::{Exit, Failure};
 use vigil_model::units::{count_text, size_round};
-use vigil_runtime::backup_directory::{Backup, Damage, Verifier, note_verified};
+use vigil_runtime::backup_directory::{Backup, Damage, Extent, Verifier, note_verified};
 
-use super::{failure, found, signature_text};
+use super::{failure, found, lacks_texts, signature_text};
 use crate::Context;
 use crate::output::bytes_bar::BytesBar;
 use crate::output::{print_json, stdout};
@@ -51,7 +51,11 @@ fn print_results(context: &Context, rows: &[(&Backup, Vec<Damage>)]) -> Result<(
             let damaged: Vec<_> = damaged.iter().map(|it| json!({ "file": it.file, "why": it.why })).collect();
             let path = backup.path.display().to_string();
             let signer = backup.manifest.as_ref().ok().and_then(|manifest| manifest.signer());
-            json!({ "path": path, "sound": damaged.is_empty(), "damaged": damaged, "signed_by": signer })
+            let extent = backup.manifest.as_ref().ok().and_then(|manifest| manifest.extent.as_ref());
+            json!({
+                "path": path, "sound": damaged.is_empty(), "damaged": damaged, "signed_by": signer,
+                "lacking": extent.map(Extent::lacking_events),
+            })
         };
         return print_json(json!({ "backups": rows.iter().map(row).collect::<Vec<_>>() }).to_string().as_bytes());
     }
@@ -64,6 +68,9 @@ fn print_results(context: &Context, rows: &[(&Backup, Vec<Damage>)]) -> Result<(
                 let bytes = size_round(manifest.bytes());
                 let signed = signature_text(manifest);
                 std::io::Write::write_fmt(&mut out, format_args!("{path}: sound, {files} files, {bytes}; {signed}\n"))?;
+                for text in manifest.extent.iter().flat_map(|it| lacks_texts(it.lacking_events(), it.archived)) {
+                    std::io::Write::write_fmt(&mut out, format_args!("{path}: {text}\n"))?;
+                }
             }
             (_, damaged) => {
                 for damage in damaged {

@@ -10,11 +10,11 @@ use serde_json::json;
 use vigil_client::{Exit, Failure};
 use vigil_model::units::{count_text, size_round};
 use vigil_model::{Hash, NodeId};
-use vigil_runtime::backup_directory::{Backup, BackupError, Manifest, Restored, restore};
+use vigil_runtime::backup_directory::{Backup, BackupError, Extent, Manifest, Restored, restore};
 
 use crate::Context;
 use crate::args::template;
-use crate::commands::backup::{failure, found, signature_text};
+use crate::commands::backup::{failure, found, lacks_texts, signature_text};
 use crate::output::bytes_bar::BytesBar;
 use crate::output::{Paint, print_json};
 use erasures::ErasureSource;
@@ -115,7 +115,7 @@ fn print_summary(
         let object = json!({
             "data_dir": dir.to_string(), "node": manifest.node, "made": manifest.made, "events": manifest.events,
             "identity": restored.identity, "files": restored.files, "bytes": restored.bytes,
-            "signed_by": manifest.signer(),
+            "signed_by": manifest.signer(), "lacking": manifest.extent.as_ref().map(Extent::lacking_events),
         });
         return print_json(object.to_string().as_bytes());
     }
@@ -127,6 +127,9 @@ fn print_summary(
         size_round(restored.bytes),
     ));
     style.note(&format!("the backup is {}", signature_text(manifest)));
+    for text in manifest.extent.iter().flat_map(|extent| lacks_texts(extent.lacking_events(), extent.archived)) {
+        style.note(&style.paint_error(Paint::Yellow, &text));
+    }
     if manifest.has(vigil_runtime::encryption::FILE) {
         style.note("it is encrypted: start it with the key that the node had when the backup was made");
     }

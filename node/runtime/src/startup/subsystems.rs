@@ -37,6 +37,7 @@ use crate::base::writing::memory_buffer::MemoryBuffer;
 use crate::crdt::backup::service::BackupService;
 use crate::crdt::cold_storage::subsystem::ColdStorageSubsystem;
 use crate::crdt::cold_storage::{ColdStorage, ColdStorageService};
+use crate::crdt::former_cluster::FormerCluster;
 use crate::crdt::integrity::audit::{Auditor, DamageReports, HeaderFetcher, Verifier};
 use crate::crdt::integrity::evidence::EvidenceService;
 use crate::crdt::placement::PlacementService;
@@ -137,7 +138,8 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         rules.clone(),
         parts.recovered.local_seq,
     );
-    let backups = BackupService::new(foundation, parts.cold_storage.clone(), queries.reader.clone());
+    let backups =
+        BackupService::new(foundation, parts.cold_storage.clone(), queries.reader.clone(), parts.retention.clone());
     let cold_storage = ColdStorageSubsystem { cold_storage: parts.cold_storage.clone(), last_sealed };
     let encryption = Encryption::new(parts.cipher.is_some(), parts.encryptor);
     let erasure = ErasureSubsystem::new(foundation, privacy, &queries);
@@ -145,7 +147,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let input_state = Arc::new(InputState::default());
     let lake = LakeSubsystem(parts.lake.clone());
     let language_model = LanguageModel::new(foundation);
-    let membership = Membership::new(foundation, parts.copies.clone())?;
+    let membership = Membership::new(foundation, parts.copies.clone(), parts.cold_storage.clone())?;
     let placement = PlacementService::new(foundation, parts.retention.clone());
     let refill = Refill::new(foundation, verifier.auditor.tracker.clone(), parts.rocks.options().clone());
     let replication = Replication::new(foundation, parts.copies);
@@ -317,6 +319,7 @@ fn queries(foundation: &Foundation, parts: &Parts) -> Result<Arc<Queries>, RunEr
         rows: foundation.rows.clone(),
         shared: shared.clone(),
         cold_storage: parts.cold_storage.clone(),
+        former_cluster: FormerCluster::new(foundation, parts.retention.clone()),
         retention: parts.retention.clone(),
         remote,
         node: identity.log.node,

@@ -25,6 +25,8 @@ pub(super) fn status(api: &mut Checker) {
 pub(super) fn copies(api: &mut Checker, site: &Site, backups: &Path) {
     api.call("POST /v1/backup", json!({"path": backups}));
     api.get("/v1/backup");
+    api.call("POST /v1/backup/cluster", NO_BODY);
+    api.call("POST /v1/backup/cluster/verify", NO_BODY);
     api.get("/v1/redundancy");
 
     let archive = api.download("/v1/export?class=logs");

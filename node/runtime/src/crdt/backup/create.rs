@@ -10,10 +10,11 @@ use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use vigil_backend::{BackupDone, BackupProgress, BackupRequest, ClusterFailure, FailureKind, KnownErasure, fail};
-use vigil_crdt::CommitError;
 use vigil_crdt::control::Request;
+use vigil_crdt::{CommitError, LogHead};
 use vigil_model::RequestId;
 
+use super::lacks::Holdings;
 use super::prune::{Pruned, prune};
 use super::service::BackupService;
 use super::{erased, redundancy};
@@ -22,7 +23,7 @@ use crate::base::data_dir::{CHECKPOINT_DIR, LOG_DIR, MODELS_DIR};
 use crate::base::positions::{BUNDLE_DRAFT, BUNDLE_FILE, bundle};
 use crate::base::{clock, encryption};
 use crate::crdt::backup::directory::{
-    BackupError, Extra, HOME_FILE, Job, KEY_FILE, LogEnd, Manifest, Progress, Stamp, Written,
+    BackupError, Extent, Extra, HOME_FILE, Job, KEY_FILE, LogEnd, Manifest, Progress, Written,
 };
 
 /// Removes the checkpoint and the bundle of subscriptions, including those left by an interrupted process.
@@ -139,15 +140,17 @@ impl BackupRun<'_> {
             kept_for_identity: kept_for_identity.map(|path| path.display().to_string()),
             took_ms: began.elapsed().as_millis() as u64,
             warning,
-            archived: redundancy::archived_alone(&*self.service.store, &self.service.cold_storage.sound_objects()),
+            archived: manifest.extent.as_ref().map_or(0, |extent| extent.archived),
+            lacking: manifest.extent.as_ref().map_or(0, Extent::lacking_events),
             remark: remark(&self.service.data_dir, &dest, is_new),
         })
     }
 
     fn write(&self, dest: &Path, identity: bool, progress: &Progress) -> Result<Written, ClusterFailure> {
-        let stamp = Stamp::of(clock::now());
+        let began = clock::now();
         // Built before the checkpoint, so the checkpoint contains at least what the manifest lists.
-        let mut manifest = self.manifest(identity);
+        let mut holdings = Holdings::before_checkpoint(self.service);
+        let mut manifest = self.manifest(identity, &holdings.before);
         let checkpoint = self.service.data_dir.join(CHECKPOINT_DIR);
         clean(&self.service.data_dir);
         self.service.store.checkpoint(&checkpoint).map_err(|error| match error {
@@ -161,6 +164,8 @@ impl BackupRun<'_> {
                 "the node keeps running; see: vigil doctor",
             ),
         })?;
+        holdings.after_checkpoint(self.service);
+        manifest.extent = Some(holdings.extent(self.service));
         let reported = Some(self.service.shared.damage.lock().clone()).filter(|damage| !damage.is_empty());
         let in_files = vigil_crdt_rocksdb::verify_checksums(&checkpoint).err();
         let in_files = in_files.map(|error| error.to_string().replace(CHECKPOINT_DIR, LOG_DIR));
@@ -172,11 +177,11 @@ impl BackupRun<'_> {
         let previous = redundancy::noted_backup(&self.service.data_dir);
         let models = &self.service.data_dir.join(MODELS_DIR);
         let key = &self.service.identity.key;
-        let job = Job { log: &checkpoint, models, extras, dest, previous, stamp, manifest, key };
+        let job = Job { log: &checkpoint, models, extras, dest, previous, began, manifest, key };
         job.write(progress).map_err(|error| failed(&error))
     }
 
-    fn manifest(&self, identity: bool) -> Manifest {
+    fn manifest(&self, identity: bool, heads: &[LogHead]) -> Manifest {
         let node_identity = &self.service.identity;
         let store = &self.service.store;
         Manifest {
@@ -186,7 +191,7 @@ impl BackupRun<'_> {
             identity,
             local_seq: self.service.shared.durable.load(Ordering::Acquire),
             events: store.stats().records,
-            logs: store.log_heads().iter().map(LogEnd::of).collect(),
+            logs: heads.iter().map(LogEnd::of).collect(),
             erasures: erasures(self.service),
             ..Manifest::new(clock::now().to_string())
         }

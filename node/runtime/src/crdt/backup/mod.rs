@@ -1,10 +1,12 @@
 //! Creates backups and archives, imports archives, and reports which events have a copy elsewhere.
 
+mod cluster;
 pub(crate) mod create;
 pub mod directory;
 pub(crate) mod erased;
 pub(crate) mod export;
 pub(crate) mod import;
+mod lacks;
 pub(crate) mod prune;
 pub(crate) mod redundancy;
 pub(crate) mod schedule;

@@ -8,8 +8,9 @@ use crossbeam_channel::Sender;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use vigil_backend::{
-    ArchiveImport, ArchiveSelection, BackupBackend, BackupDone, BackupProgress, BackupRequest, BackupSchedule, Boxed,
-    ClusterFailure, FailureKind, Metrics, Pieces, RebuildRequest, RebuildStatus, Redundancy, Status, fail,
+    ArchiveImport, ArchiveSelection, BackupBackend, BackupDone, BackupProgress, BackupRequest, BackupSchedule,
+    BackupSet, BackupSetTask, Boxed, ClusterFailure, FailureKind, Metrics, Pieces, RebuildRequest, RebuildStatus,
+    Redundancy, Status, fail,
 };
 use vigil_crdt::LogStore;
 use vigil_model::ClusterId;
@@ -22,8 +23,10 @@ use super::export::Selection;
 use super::import::Importer;
 use super::redundancy;
 use super::schedule::Scheduler;
+use crate::base::calls::Calls;
 use crate::base::cluster::identity::Identity;
 use crate::base::cluster::members::{Found, Members};
+use crate::base::cluster::peer_status::PeerRows;
 use crate::base::error::RunError;
 use crate::base::metrics;
 use crate::base::shared::Shared;
@@ -33,6 +36,7 @@ use crate::base::worker::Plan;
 use crate::base::writing::admin::Admin;
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::cold_storage::{ColdStorage, Repairs};
+use crate::crdt::retention::RetentionTracker;
 use crate::crdt::signed_bodies::SignedBodies;
 
 /// How long changes of the control records gather before backups are compared with the erasures.
@@ -49,13 +53,16 @@ pub(crate) struct BackupService {
     pub(crate) data_dir: PathBuf,
     pub(crate) cold_storage: Arc<ColdStorage>,
     reader: Arc<dyn SignedBodies>,
+    pub(super) retention: Arc<RetentionTracker>,
+    pub(super) rows: Arc<PeerRows>,
+    pub(super) calls: Calls,
     /// Progress of the running backup, if any.
     pub(super) running: Arc<Mutex<Option<Arc<Progress>>>>,
     /// The state of scheduled backups; `None` without a schedule.
     pub(super) schedule_status: Arc<Mutex<Option<BackupSchedule>>>,
     /// Notified when an attempt at a backup has ended.
     pub(super) backed_up: Arc<Notify>,
-    schedule: Option<BackupSettings>,
+    pub(super) schedule: Option<BackupSettings>,
 }
 
 impl BackupService {
@@ -63,8 +70,9 @@ impl BackupService {
         foundation: &Foundation,
         cold_storage: Arc<ColdStorage>,
         reader: Arc<dyn SignedBodies>,
+        retention: Arc<RetentionTracker>,
     ) -> BackupService {
-        BackupService {
+        let service = BackupService {
             reader,
             identity: foundation.identity.clone(),
             store: foundation.store.clone(),
@@ -73,11 +81,16 @@ impl BackupService {
             core: foundation.admin.core.clone(),
             data_dir: foundation.settings.data_dir.clone(),
             cold_storage,
+            retention,
+            rows: foundation.rows.clone(),
+            calls: foundation.calls.clone(),
             running: Arc::default(),
             backed_up: Arc::default(),
             schedule_status: Arc::default(),
             schedule: foundation.settings.backup.clone(),
-        }
+        };
+        service.serve_members();
+        service
     }
 }
 
@@ -119,6 +132,11 @@ impl BackupBackend for BackupService {
                     .await,
             )
         })
+    }
+
+    fn backup_set(&self, task: BackupSetTask) -> Boxed<'static, Result<BackupSet, ClusterFailure>> {
+        let service = self.clone();
+        Box::pin(async move { Ok(spawned(async move { service.work_on_set(task).await }).await?) })
     }
 
     fn backing_up(&self) -> BackupProgress {

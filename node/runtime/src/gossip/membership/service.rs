@@ -33,6 +33,7 @@ use crate::base::wait::Attempts;
 use crate::base::worker::{Next, Outcome, Plan, Worker};
 use crate::base::writing::admin::{Admin, failure};
 use crate::base::writing::message::Denied;
+use crate::crdt::cold_storage::ColdStorage;
 use crate::crdt::erased::late_filters;
 use crate::gossip::replication::addresses::reachable;
 use crate::gossip::replication::copies::Copies;
@@ -61,8 +62,8 @@ const LATE_BLOCKS_STAY: &str = "of its latest events, those that another full me
 
 const LATE_BLOCKS_GO: &str = "its events that the removing node had not received are hidden on every member";
 
-const OBJECTS_STAY: &str = "its objects in cold storage no longer expire, whatever the rules of retention say; erase \
-    their events with `vigil privacy erase` when they are due";
+const OBJECTS_STAY: &str = "its objects in cold storage no longer expire by its own rules, but by those of a \
+    member that uses the same store";
 
 /// Decides who belongs to the cluster.
 #[derive(Clone)]
@@ -79,6 +80,7 @@ pub(crate) struct Membership {
     pub(super) ignored: Arc<IgnoredSince>,
     joining: Arc<Joining>,
     copies: Arc<Copies>,
+    cold_storage: Arc<ColdStorage>,
     data_dir: PathBuf,
     /// Addresses at which peers reach this node.
     addresses: Vec<String>,
@@ -130,7 +132,11 @@ impl Subsystem for Membership {
 }
 
 impl Membership {
-    pub(crate) fn new(foundation: &Foundation, copies: Arc<Copies>) -> Result<Membership, RunError> {
+    pub(crate) fn new(
+        foundation: &Foundation,
+        copies: Arc<Copies>,
+        cold_storage: Arc<ColdStorage>,
+    ) -> Result<Membership, RunError> {
         let Foundation { settings, identity, store, admin, members, rows, shared, calls, .. } = foundation;
         let addresses = reachable(settings.peers.advertise.as_deref(), rows.listen);
         let invites = Invites::load(&settings.data_dir)?;
@@ -166,6 +172,7 @@ impl Membership {
             ignored: Arc::default(),
             joining: Arc::new(joining),
             copies,
+            cold_storage,
             data_dir: settings.data_dir.clone(),
             addresses,
         })
@@ -303,6 +310,9 @@ impl Membership {
             self.admin.change(Op::void(node, trusted)).await?;
         }
         self.admin.change(Op::remove(node, positions, reason)).await?;
+        // Only now, so that a slow store does not delay the removal of a stolen node.
+        let stores = self.cold_storage.remaining_stores(node).await;
+        tokio::task::block_in_place(|| self.cold_storage.add_stranded_events(&stores, node, &mut handover));
         Ok(self.with_voided_changes(&node, handover))
     }
 
@@ -344,7 +354,9 @@ impl Membership {
         if control.active(&node) {
             control.admissible(&node, &Op::remove(node, [], "")).map_err(|error| failure(&Denied::Control(error)))?;
         }
+        let stores = self.cold_storage.remaining_stores(node).await;
         let mut handover = self.drain(node, departure, &control).await?;
+        tokio::task::block_in_place(|| self.cold_storage.add_stranded_events(&stores, node, &mut handover));
         if control.cold_objects().next().is_some() {
             add_warning(&mut handover, COLD_STORAGE_STAYS);
         }

@@ -16,7 +16,7 @@ use vigil_backend::KnownErasure;
 use vigil_crdt::LogHead;
 use vigil_model::{Class, ClassSet, Hash, NodeId};
 
-use super::{BackupError, files};
+use super::{BackupError, Extent, files};
 use crate::crdt::retention::floor;
 
 /// File name of the manifest.
@@ -56,6 +56,9 @@ pub struct Manifest {
     pub events: u64,
     /// Lower bound for the end of each log.
     pub logs: Vec<LogEnd>,
+    /// What it lacks of the cluster's events. Earlier releases did not record that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub extent: Option<Extent>,
     /// The erasure requests that the node knew of.
     #[serde(default)]
     pub erasures: Vec<KnownErasure>,

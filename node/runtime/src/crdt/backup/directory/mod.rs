@@ -1,19 +1,23 @@
 //! Backups on disk: writing, listing, verifying and restoring them.
 
 mod error;
+mod extent;
 mod files;
 mod list;
 mod manifest;
 mod restore;
+mod set;
 mod stamp;
 mod verify;
 mod write;
 
 pub use error::BackupError;
+pub use extent::{Extent, Lack};
 pub(crate) use files::remove_dir;
 pub use list::{Backup, list};
 pub use manifest::{FileRow, LogEnd, Manifest};
 pub use restore::{Restored, is_unfinished, restore};
+pub use set::{Contribution, judge_set};
 pub(crate) use stamp::Stamp;
 pub use verify::{Damage, Verifier, note_verified};
 pub(crate) use verify::{known_damage, note_of};

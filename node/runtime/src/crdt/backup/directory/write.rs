@@ -9,12 +9,15 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use ed25519_dalek::SigningKey;
-use vigil_model::Hash;
+use vigil_model::{Hash, Timestamp};
 
 use super::list::list;
 use super::manifest::{FileRow, Manifest};
 use super::{BackupError, Stamp, files};
 use crate::base::data_dir::{LOG_DIR, MODELS_DIR};
+
+/// How many names a backup tries, each a millisecond earlier than the last.
+const NAMES_TRIED_MAX: i64 = 1_000;
 
 /// Progress of the running backup, readable from other threads.
 #[derive(Debug, Default)]
@@ -52,8 +55,8 @@ pub(crate) struct Job<'a> {
     /// The last backup of this same store, or the one that it was restored from. Other backups may be from a store that
     /// diverged before a restore and used the same names for different files.
     pub(crate) previous: Option<PathBuf>,
-    /// The name of this backup.
-    pub(crate) stamp: Stamp,
+    /// The start time, which names this backup.
+    pub(crate) began: Timestamp,
     /// The manifest, to which the files are added.
     pub(crate) manifest: Manifest,
     /// The node's key, which signs the manifest.
@@ -84,13 +87,12 @@ impl Job<'_> {
         for name in files::names(self.dest)?.iter().filter(|name| name.starts_with(&ours)) {
             files::remove_dir(&self.dest.join(name))?;
         }
-        let part = self.dest.join(format!("{ours}{}", self.stamp.as_str()));
+        let part = self.dest.join(format!("{ours}{}", Stamp::of(self.began).as_str()));
         let new_bytes = self.write_files(&part, progress).inspect_err(|_| {
             // Report the original error; the next backup removes whatever remains.
             let _ = files::remove_dir(&part);
         })?;
-        let path = self.dest.join(self.stamp.as_str());
-        fs::rename(&part, &path).map_err(|error| BackupError::file("name", &path, error))?;
+        let path = give_name(&part, self.began)?;
         files::sync_dir(self.dest)?;
         let previous = self.previous.and_then(|previous| Manifest::load(&previous).ok());
         let changed = previous.map_or_else(Vec::new, |previous| changed(&previous, &self.manifest));
@@ -155,6 +157,19 @@ impl Job<'_> {
         let bytes = work.iter().filter_map(|(from, _)| fs::metadata(from).ok()).map(|data| data.len()).sum();
         progress.files.store(work.len() as u64, Ordering::Relaxed);
         progress.bytes.store(bytes, Ordering::Relaxed);
+    }
+}
+
+/// Renames a finished backup. Members that share a directory may have begun in the same millisecond.
+fn give_name(part: &Path, began: Timestamp) -> Result<PathBuf, BackupError> {
+    let mut attempt = 1;
+    loop {
+        let path = part.with_file_name(Stamp::of(began.plus_millis(1 - attempt)).as_str());
+        match fs::rename(part, &path) {
+            Ok(()) => return Ok(path),
+            Err(_) if path.is_dir() && attempt < NAMES_TRIED_MAX => attempt += 1,
+            Err(error) => return Err(BackupError::file("name", &path, error)),
+        }
     }
 }
 
@@ -231,4 +246,20 @@ fn copied(from: &Path, to: &Path, path: String) -> Result<FileRow, BackupError> 
         return Err(BackupError::Torn(to.to_owned()));
     }
     Ok(FileRow { path, bytes, blake3: hash.to_hex() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn backups_that_began_in_the_same_millisecond_get_different_names() {
+        let dest = tempfile::tempdir().expect("a place for tests");
+        let names = [".part-a", ".part-b"].map(|part| {
+            let part = dest.path().join(part);
+            fs::create_dir_all(part.join(LOG_DIR)).expect("writable");
+            give_name(&part, Timestamp::from_millis(5)).expect("a name is free")
+        });
+        assert_eq!(names, ["19700101T000000.005Z", "19700101T000000.004Z"].map(|name| dest.path().join(name)));
+    }
 }
