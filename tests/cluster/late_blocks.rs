@@ -124,9 +124,14 @@ fn a_key_can_be_marked_as_stolen_after_its_removal() {
     remove_c(&cluster, &["--now"]);
     cluster.sites[B].start();
     assert_eq!(complete_count(&cluster.sites[A]), EVENTS);
+    let row = cluster.sites[A].whole_answer("/v1/query", &[("q", "host:c")])["rows"][0].clone();
+    let path = format!("/v1/events/{}", row["_id"].as_str().expect("an id"));
+    let lookup = |site: &Site| site.client().get(&path, &[]).expect("reachable").status;
+    assert_eq!(lookup(&cluster.sites[B]), 200);
+
     remove_c(&cluster, &["--stolen"]);
     cluster.wait_in_step();
-    cluster.running().for_each(|site| assert_eq!(complete_count(site), 0));
+    cluster.running().for_each(|site| assert_eq!((complete_count(site), lookup(site)), (json!(0), 404)));
 }
 
 #[test]

@@ -9,8 +9,8 @@ pub enum Absence {
     Erased,
     #[error("it cannot be reached for now: {0}")]
     Unreachable(Obstacle),
-    /// It was deleted before its time, or it follows a fork or the removal of its author.
-    #[error("it is lost, and no member has a copy")]
+    /// It was deleted before its time, its loss was accepted, or it follows a fork or the removal of its author.
+    #[error("it is lost to the cluster")]
     Lost,
     /// The log has no such event, as far as this node has received it and may read it.
     #[error("this node does not know it")]

@@ -28,6 +28,7 @@ use vigil_backend::{
     Absence, ClusterFailure, ErasureOrder, ErasureStarted, ErasureStatus, FailureKind, Obstacle, QueryFailure, fail,
 };
 use vigil_crdt::control::{Control, Op, RemainsReport};
+use vigil_index::Requester;
 use vigil_model::cipher::Cipher;
 use vigil_model::limits::BLOCK_RECORDS_MAX;
 use vigil_model::{ClassSet, EventId, RequestId};
@@ -110,7 +111,7 @@ impl Privacy {
         if legal_holds.is_empty() {
             return Ok(0);
         }
-        let supervisor = self.queries.supervise();
+        let supervisor = self.queries.memory.supervise(Requester::Erasure);
         let mut held = 0;
         let mut archived = BTreeMap::<_, Vec<u32>>::new();
         let mut sorted = ids.to_vec();

@@ -126,9 +126,17 @@ impl Reading<'_> {
             self.read_cold_storage(&search.open_among(&lacking.archived), &mut search);
             self.ask_for_cold_storage(search.open_among(&lacking.archived), &mut search)?;
         }
-        let unreachable = |(block, obstacle)| (block, Body::Absent(Absence::Unreachable(obstacle)));
-        search.found.extend(search.open.into_iter().map(unreachable));
+        let absent = |(block, obstacle)| (block, Body::Absent(self.absence(block, obstacle)));
+        search.found.extend(search.open.into_iter().map(absent));
         Ok(search.found)
+    }
+
+    /// Says why a body was found nowhere. After an accepted loss, nobody needs to wait for its holders.
+    fn absence(&self, (log, seq): BlockId, obstacle: Obstacle) -> Absence {
+        let control = self.reader.members.snapshot();
+        let is_accepted_loss = ranges::containing(control.lost(&log, self.class), seq).is_some();
+        let may_exist = matches!(obstacle, Obstacle::Failed(_));
+        if is_accepted_loss && !may_exist { Absence::Lost } else { Absence::Unreachable(obstacle) }
     }
 
     /// Returns whereabouts that are no older than the moment at which these bodies left the disk.

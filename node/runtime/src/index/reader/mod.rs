@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use vigil_backend::{Absence, Obstacle, TailBatch, requester};
 use vigil_crdt::{EncodedBody, Layout, LogStore};
-use vigil_index::{QueryError, QueryMemory, SourceError, Supervisor};
+use vigil_index::{QueryError, QueryMemory, Requester, SourceError, Supervisor};
 use vigil_model::{BlockRef, Class, EventId};
 
 pub(crate) use self::reading::{Body, Reading, Want};
@@ -90,7 +90,11 @@ impl LogReader {
 
     /// Returns the bodies that have arrived on this node after a local sequence number; see [`Source::batches_after`].
     pub(crate) fn arrivals_after(&self, local_seq: u64, bytes: usize) -> Result<Vec<TailBatch>, SourceError> {
-        self.source().batches_after(local_seq, bytes)
+        let mut batches = self.source().batches_after(local_seq, bytes)?;
+        // They stay in the list, since callers take their position from it.
+        let uncounted = batches.iter_mut().filter(|batch| self.is_uncounted((batch.log, batch.seq), Requester::Node));
+        uncounted.for_each(|batch| batch.records = Arc::default());
+        Ok(batches)
     }
 
     /// Returns a function that looks an event up without waiting for the network. `None` means that only
@@ -110,6 +114,10 @@ impl LogReader {
         let source = self.source();
         let mut lookups: Vec<Option<Lookup>> = Vec::with_capacity(ids.len());
         for of_body in ids.chunk_by(|a, b| (a.log, a.seq, a.class) == (b.log, b.seq, b.class)) {
+            if self.is_uncounted(block_of(&of_body[0]), supervisor.requester()) {
+                lookups.extend(of_body.iter().map(|_| Some(Err(Absence::Lost))));
+                continue;
+            }
             // A damaged body is looked for elsewhere, like a missing one.
             let found = source.find_all(of_body).unwrap_or_else(|_| vec![None; of_body.len()]);
             lookups.extend(found.into_iter().map(|found| found.map(unerased)));
@@ -129,6 +137,12 @@ impl LogReader {
             }
         }
         Ok(lookups.into_iter().map(|lookup| lookup.unwrap_or(Err(Absence::Unknown))).collect())
+    }
+
+    /// Whether a block does not count since its author's removal. An erasure still has to find its events.
+    fn is_uncounted(&self, (log, seq): BlockId, requester: Requester) -> bool {
+        let hidden_from = self.members.snapshot().hidden_from(&self.members.me(), &log);
+        hidden_from.is_some_and(|from| seq >= from) && requester != Requester::Erasure
     }
 
     /// Returns a body as it is stored here, unless an erasure has yet to be carried out on it.

@@ -144,14 +144,17 @@ impl<'a> Reading<'a> {
     /// Returns a body from this disk; `None` if it is not here.
     ///
     /// The header decides whether a block has a body, so one that vanishes during a read is never taken for none.
-    pub(super) fn stored(&self, block: BlockId) -> Result<Option<Body>, SourceError> {
-        let Some(block) = self.place(block) else { return Ok(None) };
+    pub(super) fn stored(&self, id: BlockId) -> Result<Option<Body>, SourceError> {
+        let Some(block) = self.place(id) else { return Ok(None) };
         let store = &self.reader.store;
         let header = store.header(block).map_err(source_error)?;
         if header.is_some_and(|signed| signed.header.body(self.class).is_none()) {
             return Ok(Some(Body::None));
         }
         if !matches!(self.want, Want::Signed) {
+            if self.reader.is_uncounted(id, self.supervisor.requester()) {
+                return Ok(Some(Body::Absent(Absence::Lost)));
+            }
             let records = self.local.records(BodyRef { block, class: self.class })?;
             return Ok(records.filter(|records| !records.is_empty()).map(Body::Records));
         }

@@ -160,12 +160,6 @@ impl Queries {
         blocking(move || work(&self, &supervisor)).await?
     }
 
-    /// Like [`Queries::source`], but first waits until the node may serve data.
-    pub(crate) async fn source_when_ready(&self) -> Source {
-        self.shared.startup_barrier.wait().await;
-        self.source()
-    }
-
     /// Returns a view of the current data with erased events hidden.
     pub(crate) fn source(&self) -> Source {
         self.reader.source()

@@ -94,8 +94,8 @@ impl SearchBackend for SearchService {
     fn batches_after(&self, local_seq: u64, bytes: usize) -> Boxed<'static, Result<Vec<TailBatch>, QueryFailure>> {
         let queries = self.queries.clone();
         Box::pin(async move {
-            let source = queries.source_when_ready().await;
-            let batches = blocking(move || source.batches_after(local_seq, bytes));
+            queries.shared.startup_barrier.wait().await;
+            let batches = blocking(move || queries.reader.arrivals_after(local_seq, bytes));
             batches.await?.map_err(|error| QueryFailure::Failed(error.to_string()))
         })
     }
