@@ -56,9 +56,10 @@
   /** A dashboard is as complete, and as recent, as its worst panel. */
   const overall = $derived.by((): Envelope => {
     const all = [...answers.values()];
+    const sites = all.flatMap(({ missing }) => missing);
     return {
       complete: all.every(({ complete }) => complete),
-      missing: [...new Map(all.flatMap(({ missing }) => missing).map((site) => [site.node, site])).values()],
+      missing: [...new Map(sites.map((site) => [`${site.kind === 'lost'} ${site.node}`, site])).values()],
       problems: [
         ...new Set(all.flatMap(({ partial_reason, problems }) => [partial_reason ?? [], problems ?? []].flat())),
       ],

@@ -11,6 +11,8 @@
 
   const problems = $derived([answer.partial_reason ?? [], answer.problems ?? []].flat());
   const until = $derived(completeUntil(answer));
+  const losses = $derived(answer.missing.filter(({ kind }) => kind === 'lost'));
+  const missing = $derived(answer.missing.filter(({ kind }) => kind !== 'lost'));
 
   function when(instant: Instant, format: TimeFormat): string {
     const date = formatTime(instant, 'date');
@@ -25,8 +27,8 @@
     return since ? `${site.node} missing since ${when(since, 'minute')}` : `${site.node} missing`;
   }
 
-  const sites = $derived(new Set(answer.missing.map(({ node }) => node)).size);
-  const summary = $derived(sites > 2 ? `${sites} sites missing` : answer.missing.map(describe).join(', '));
+  const sites = $derived(new Set(missing.map(({ node }) => node)).size);
+  const summary = $derived(sites > 2 ? `${sites} sites missing` : missing.map(describe).join(', '));
 </script>
 
 <div class="completeness" data-testid="completeness">
@@ -39,7 +41,7 @@
     {#if summary}<span>{summary}</span>{/if}
     <Popover label="Why?" bare>
       <ul class="reasons">
-        {#each answer.missing as site, at (at)}
+        {#each missing as site, at (at)}
           <li>
             <strong><Site name={site.node} state="missing" /> {describe(site)}</strong>
             <p>
@@ -56,14 +58,21 @@
           <li>{sentence(problem)}</li>
         {/each}
       </ul>
-      {#if answer.missing.length}
-        {#if answer.missing.some(({ kind }) => kind !== 'no_holder')}
+      {#if missing.length}
+        {#if missing.some(({ kind }) => kind !== 'no_holder')}
           <p class="note">Data that only these sites hold is not included. It arrives when replication catches up.</p>
         {/if}
         {#if session.can('operate')}<a class="link" href={href('/sites')}>Show replication status</a>{/if}
       {/if}
     </Popover>
   {/if}
+  {#each losses as loss, at (at)}
+    <span title={sentence(loss.reason.replace(/^lost: /, ''))}>
+      <Status tone="warn">
+        {loss.behind_events ? `Up to ${plural(loss.behind_events, 'record')}` : 'Records'} of {loss.node} lost
+      </Status>
+    </span>
+  {/each}
   {#if answer.answered_by?.length}
     <span class="muted" title={answer.answered_by.join(', ')}>
       Answered by {answer.answered_by.length > 3 ? `${answer.answered_by.length} sites` : answer.answered_by.join(', ')}

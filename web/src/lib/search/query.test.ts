@@ -8,4 +8,5 @@ test('the last contact tells how complete an answer is only if the site is offli
   const until = (site: MissingSite) => completeUntil({ complete: false, missing: [site], answeredAt: Infinity });
   expect(until(behind)).toBeUndefined();
   expect(until({ ...behind, kind: 'offline' })).toBe(Date.parse(heard));
+  expect(until({ ...behind, kind: 'lost', oldest_missing: heard })).toBe(Infinity);
 });

@@ -40,7 +40,9 @@ export interface Envelope extends Omit<Api.EventContext, 'rows' | 'as_of'> {
 /** The time up to which the answer lacks nothing. Undefined if that is unknown for a missing site. */
 export function completeUntil({ missing, as_of, answeredAt }: Envelope): number | undefined {
   const asOf = Date.parse(as_of?.time ?? '') || answeredAt;
-  const until = Math.min(asOf, ...missing.map((site) => Date.parse(missingSince(site) ?? '')));
+  // An accepted loss is a known gap. It does not put later events in doubt.
+  const awaited = missing.filter(({ kind }) => kind !== 'lost');
+  const until = Math.min(asOf, ...awaited.map((site) => Date.parse(missingSince(site) ?? '')));
   return Number.isNaN(until) ? undefined : until;
 }
 

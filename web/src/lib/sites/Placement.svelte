@@ -6,7 +6,13 @@
   import { formatDuration } from '$lib/format';
   import { Card, Loaded, Status, Table, Time, type Tone } from '$lib/ui';
 
-  const TONES: Record<string, Tone> = { complete: 'good', copying: 'info', offline: 'warn', silent: 'bad' };
+  const STATES: Record<Api.CopyState, { tone: Tone; remark: string }> = {
+    complete: { tone: 'good', remark: '' },
+    copying: { tone: 'info', remark: ', copying' },
+    offline: { tone: 'warn', remark: ', offline' },
+    silent: { tone: 'bad', remark: ', silent' },
+    lost: { tone: 'bad', remark: ', no copy is left' },
+  };
 
   const placement = resource((signal) => api.get<Api.PlacementStatus>('/v1/placement', { signal }), {
     live: ['peers'],
@@ -45,7 +51,7 @@
             <ul>
               {#each author.holders as { name, state }, at (at)}
                 <li>
-                  <Status tone={TONES[state] ?? 'neutral'}>{name}{state === 'complete' ? '' : `, ${state}`}</Status>
+                  <Status tone={STATES[state].tone}>{name}{STATES[state].remark}</Status>
                   {#if siteOf(rule, name)}<span class="badge">{siteOf(rule, name)}</span>{/if}
                 </li>
               {/each}

@@ -11,6 +11,7 @@
     if (site.kind === 'deleted') return 'Spans that have expired on this site are not included.';
     if (site.kind === 'no_holder')
       return `Spans from ${site.node} are missing: ${site.reason.replace(/^no_holder: /, '')}`;
+    if (site.kind === 'lost') return `Spans from ${site.node} are lost: ${site.reason.replace(/^lost: /, '')}`;
     const since = missingSince(site);
     return `Spans from ${site.node} may be missing${since ? ` since ${formatZoned(since)}` : ''} (${site.reason})`;
   }
