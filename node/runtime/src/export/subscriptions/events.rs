@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use vigil_backend::Absence;
 use vigil_backend::subscriptions::GapReason;
 use vigil_crdt::LogExtent;
+use vigil_crdt::control::Control;
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{BlockRef, Class, EventId, NodeId, Record, Records, Timestamp};
 use vigil_query::TimeRange;
@@ -25,7 +26,9 @@ use crate::index::search::queries::Queries;
 
 /// A read ends after this long, so that a filter that matches little holds nothing back.
 const READ_TIME: Duration = Duration::from_millis(200);
-/// Delayed blocks are tried again after a millisecond for each, within these bounds.
+/// Delayed blocks are tried again after a millisecond for each, or this many times as long as trying them took.
+const RETRY_FACTOR: u32 = 4;
+/// The bounds of that pause.
 const RETRY_MIN: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(60);
 
@@ -102,6 +105,8 @@ pub(super) struct EventReader {
     /// The blocks that reads pass over for now, and since when.
     delayed: Share,
     delayed_at: Option<Instant>,
+    /// How long the reads took that had no time left after them.
+    time_lost: Duration,
     /// Why the last of them could not be read.
     delay_cause: Option<Absence>,
 }
@@ -111,6 +116,7 @@ struct Read<'a> {
     taken: &'a Position,
     selection: &'a Selection,
     batch: &'a mut Batch,
+    control: &'a Control,
     deadline: Instant,
 }
 
@@ -125,9 +131,10 @@ enum Examined {
 impl EventReader {
     /// Removes the delayed blocks from a backlog, unless it is time to try them again.
     pub(super) fn postpone(&mut self, backlog: &mut Backlog) {
-        let pause = Duration::from_millis(self.delayed.count()).clamp(RETRY_MIN, RETRY_MAX);
-        if self.delayed_at.take_if(|at| at.elapsed() >= pause).is_some() {
+        let pause = Duration::from_millis(self.delayed.count()).max(self.time_lost * RETRY_FACTOR);
+        if self.delayed_at.take_if(|at| at.elapsed() >= pause.clamp(RETRY_MIN, RETRY_MAX)).is_some() {
             self.delayed = Share::default();
+            self.time_lost = Duration::ZERO;
         }
         backlog.logs.retain_mut(|(extent, seqs)| {
             *seqs = ranges::subtract(seqs, self.delayed.of(&extent.log));
@@ -156,13 +163,21 @@ impl EventReader {
         let mut reading = Reading::new(&queries.reader, inventory.class, want, ColdReads::Always, &supervisor);
         self.definitions.revalidate(queries, reading.hidden());
         logs.sort_by_cached_key(|(it, seqs)| sealed(&*queries.store, BlockRef { log: it.number, seq: seqs[0].start }));
-        let mut read = Read { taken, selection, batch, deadline: Instant::now() + READ_TIME };
+        let begun = Instant::now();
+        let delayed_before = self.delayed.count();
+        let control = queries.members.snapshot();
+        let mut read = Read { taken, selection, batch, control: &control, deadline: begun + READ_TIME };
         for (extent, seqs) in &logs {
             let mut bodies = Bodies { reading: &mut reading, permitted, log: extent.log };
-            self.read_log(&mut read, &mut bodies, seqs, &queries.members.name(&extent.log.node))?;
+            self.read_log(&mut read, &mut bodies, extent, seqs, &queries.members.name(&extent.log.node))?;
             if read.batch.is_full() || Instant::now() >= read.deadline {
                 break;
             }
+        }
+        if Instant::now() >= read.deadline && self.delayed.count() > delayed_before {
+            // The pause counts from the end of the attempts. Else they could start over before newer events are reached.
+            self.delayed_at = Some(Instant::now());
+            self.time_lost += begun.elapsed();
         }
         batch.claim.leave_out(taken);
         Ok(())
@@ -172,6 +187,7 @@ impl EventReader {
         &mut self,
         read: &mut Read<'_>,
         bodies: &mut Bodies<'_, '_>,
+        extent: &LogExtent,
         remaining: &Ranges,
         author: &str,
     ) -> Result<(), FeedError> {
@@ -179,6 +195,9 @@ impl EventReader {
         let is_samples = bodies.permitted.class() == Class::Metrics;
         let mut follows_delay = false;
         for (seq, until) in remaining.iter().flat_map(|seqs| seqs.clone().map(|seq| (seq, seqs.end))) {
+            if self.delayed.contains(&log, seq) {
+                continue;
+            }
             let examined = match bodies.get(seq, until)? {
                 // It waits with its neighbours, or the position would get a hole for each of them.
                 Body::None if follows_delay => Examined::Delayed(None),
@@ -198,6 +217,11 @@ impl EventReader {
                     self.delay_cause = cause.or(self.delay_cause.take());
                     let block = seq..seq + 1;
                     self.delayed.add(log, &[block]);
+                    // The other blocks of its object would fail alike, and each attempt is slow.
+                    let mut objects = read.control.cold_objects_of(&log, bodies.permitted.class());
+                    if let Some(object) = objects.find(|object| (object.from..object.until).contains(&seq)) {
+                        self.delayed.add(log, &ranges::clip(&extent.absent, seq..object.until.min(until)));
+                    }
                     self.delayed_at.get_or_insert_with(Instant::now);
                 }
             }

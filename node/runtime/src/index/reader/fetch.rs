@@ -151,6 +151,8 @@ impl Reading<'_> {
         }
         let whereabouts = Arc::new(self.reader.whereabouts(self.class).map_err(source_error)?);
         self.whereabouts = Some(whereabouts.clone());
+        // It knows only the objects that existed when it was opened.
+        self.cold = None;
         Ok(whereabouts)
     }
 

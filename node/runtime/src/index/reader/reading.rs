@@ -67,7 +67,7 @@ pub(crate) struct Reading<'a> {
     local: Source,
     /// Worked out when the first body is not here, and again when another one has left since.
     pub(super) whereabouts: Option<Arc<Whereabouts>>,
-    /// Opened when the first body is needed from there.
+    /// Opened when the first body is needed from there, and again with new whereabouts.
     pub(super) cold: Option<Arc<FetchedData>>,
     /// The last answer of [`Reading::bodies`] to [`Reading::body`].
     fetched: BTreeMap<BlockId, Body>,
