@@ -183,7 +183,7 @@ open_enum! {
         Deleted = "deleted",
         /// They are in cold storage, which this node can neither read nor ask other members for.
         Archived = "archived",
-        /// Only other members hold them, and `query.remote` is off.
+        /// Only other members hold them, and `query.remote` is off. For an incident, its labels cannot be reached.
         Elsewhere = "elsewhere",
         /// They are samples that cannot be decoded.
         Malformed = "malformed",

@@ -323,14 +323,14 @@ impl Incidents {
         })
     }
 
-    /// Whether the latest notification about an incident that a node other than `me` has sent says that it fires.
-    pub(crate) fn is_announced_by_another(&self, names: &[IncidentId], me: NodeId) -> bool {
+    /// Returns the node other than `me` that has last notified of an incident, if it has said that the incident fires.
+    pub(crate) fn other_announcer(&self, names: &[IncidentId], me: NodeId) -> Option<NodeId> {
         let of_others = self.about(names).filter(|recorded| recorded.author() != me);
         let statuses = of_others.filter_map(|recorded| match &recorded.action.kind {
-            ActionKind::Sent(notice_record) => Some(notice_record.status),
+            ActionKind::Sent(notice_record) => Some((recorded.author(), notice_record.status)),
             _ => None,
         });
-        statuses.last() == Some(Status::Firing)
+        statuses.last().filter(|(_, status)| *status == Status::Firing).map(|(author, _)| author)
     }
 
     /// Returns the actions on an incident, under any of its ids, in order.

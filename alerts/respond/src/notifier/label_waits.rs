@@ -11,7 +11,7 @@ use crate::incidents::{Incident, Incidents};
 use crate::limits::{ALERT_LABELS_WAIT_MS_MAX, RULE_LABELS_WAIT_MS_MAX};
 use crate::settings::Settings;
 
-/// The ongoing incidents whose labels this node lacks, and of which no other node has notified anyone.
+/// The ongoing incidents whose labels this node lacks, and that no other node takes care of.
 #[derive(Debug, Default)]
 pub(super) struct LabelWaits {
     ends: BTreeMap<IncidentId, Timestamp>,
@@ -25,12 +25,16 @@ impl LabelWaits {
         incidents: &Incidents,
         settings: &Settings,
         me: NodeId,
+        reachable: &[NodeId],
         now: Timestamp,
     ) {
+        // A rule's incident means something without its labels, so its reminders outlast the node that announced it.
+        let is_left_to_another = |incident: &Incident| {
+            let announcer = incidents.other_announcer(&incident.names, me);
+            announcer.is_some_and(|node| incident.case.alert.is_some() || reachable.contains(&node))
+        };
         let is_waiting = |incident: &&Incident| {
-            incident.case.lacks_labels()
-                && !incident.state.is_over()
-                && !incidents.is_announced_by_another(&incident.names, me)
+            incident.case.lacks_labels() && !incident.state.is_over() && !is_left_to_another(incident)
         };
         let end_of = |incident: &Incident| {
             let longest =

@@ -408,7 +408,8 @@ impl Notifier {
         self.forget_refusals(now);
         let surveyed = self.incidents.named(self.unsettled.iter(), &self.settings.terms(), now);
         let surveyed: Vec<_> = surveyed.into_iter().map(|it| self.settings.with_readable_title(it)).collect();
-        self.label_waits.update(&surveyed, &self.incidents, &self.settings, self.me, now);
+        let reachable: Vec<NodeId> = self.reachable_peers().copied().collect();
+        self.label_waits.update(&surveyed, &self.incidents, &self.settings, self.me, &reachable, now);
         let survey = Survey::new(surveyed, self, now);
         self.follow_ups.forget(now);
         let follow_ups = self.follow_up_tasks(&survey.incidents, now);

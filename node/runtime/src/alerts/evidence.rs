@@ -58,6 +58,8 @@ struct State {
     queues: [BTreeMap<u64, EventId>; Queue::COUNT],
     last_turn: u64,
     retry_pause: Duration,
+    /// The retries that have failed since the last pause.
+    failed_retries: usize,
     /// Bytes of the found events.
     bytes: usize,
     /// The events whose answers have changed since [`Evidence::take_changed`].
@@ -242,6 +244,12 @@ impl Worker for Fetcher {
         }
         tracing::debug!(asked = ids.len(), settled, "fetched the evidence of incidents");
         if queue == Queue::Retry && settled == 0 {
+            // It pauses only after a whole pass, so that a new event does not wait behind many hopeless ones.
+            state.failed_retries += ids.len();
+            if state.failed_retries < state.queues[Queue::Retry as usize].len() {
+                return Ok(Next::Now);
+            }
+            state.failed_retries = 0;
             state.retry_pause = (state.retry_pause * 2).clamp(RETRY_PAUSE_MIN, RETRY_PAUSE_MAX);
             return Ok(Next::OnChangeOrAfter(state.retry_pause));
         }

@@ -10,7 +10,7 @@ use vigil_backend::subscriptions::{Gap, GapReason};
 use vigil_index::{OwnedValue, Row};
 use vigil_model::limits::{FIELD_NAME_BYTES_MAX, RECORD_BYTES_MAX, RECORD_FIELDS_MAX};
 use vigil_model::{Class, EventId, IncidentId, LogId, RecordBuilder, Records, Timestamp, Value};
-use vigil_respond::limits::INCIDENT_DAYS_MAX;
+use vigil_respond::limits::{INCIDENT_DAYS_MAX, RULE_LABELS_WAIT_MS_MAX};
 use vigil_respond::{ActionKind, Decision, Incident, Labelling, Notifier, Recorded, State, TimelineEntry};
 use vigil_subscriptions::incidents::{Change, ChangeKind, Course};
 use vigil_subscriptions::{Claim, Position};
@@ -124,7 +124,7 @@ impl Remembered {
         let complete_until = taken.incidents_until().unwrap_or(self.horizon);
         if complete_until < self.horizon {
             let message = format!("incidents between {complete_until} and {} are no longer known", self.horizon);
-            batch.gaps.push(Gap { reason: GapReason::Deleted, author: node, events: None, message });
+            batch.gaps.push(Gap { reason: GapReason::Deleted, author: node.clone(), events: None, message });
             batch.claim.examine_incidents_until(self.horizon);
         }
         for (change, of) in self.changes_beyond(taken) {
@@ -132,13 +132,23 @@ impl Remembered {
                 return Ok(());
             }
             // Its labels are part of the event, and the filter may test them.
-            if of.incident.case.labelling == Labelling::Fetching {
+            let labelling = of.incident.case.labelling;
+            let is_waiting = match labelling {
+                Labelling::Done => false,
+                Labelling::Fetching => true,
+                Labelling::Unreachable => self.as_of < change.at.plus_millis(RULE_LABELS_WAIT_MS_MAX),
+            };
+            if is_waiting {
                 continue;
             }
             batch.claim.examine_change(of.incident.id, change);
             if let Some(row) = of.row(change, selection)? {
                 batch.claim.deliver_change(of.incident.id, change);
                 batch.push(row);
+            } else if labelling == Labelling::Unreachable {
+                let message =
+                    format!("incident {} was filtered without its labels, which cannot be reached", of.incident.id);
+                batch.gaps.push(Gap { reason: GapReason::Elsewhere, author: node.clone(), events: None, message });
             }
         }
         if !batch.claim.whole().is_empty() || complete_until.plus_millis(IDLE_NOTE_MS) < self.as_of {
@@ -201,6 +211,9 @@ impl RememberedIncident {
         if let Some(Recorded { action, .. }) = self.decisions.get(&change).map(Arc::as_ref) {
             push("by", &action.by);
             push("note", &action.note);
+        }
+        if case.labelling != Labelling::Done {
+            fields.set("incident.labels_missing", Value::Bool(true));
         }
         for (name, value) in &case.labels {
             let name = format!("labels.{name}");
