@@ -96,15 +96,15 @@ pub trait SearchBackend: Send + Sync {
         Box::pin(std::future::ready(Err(vigil_index::QueryError::CursorOtherNode(issuer.to_string()).into())))
     }
 
-    /// Returns the events of about `bytes` of the blocks that have arrived after this local sequence number,
+    /// Returns the events of about `bytes` of the blocks that a tail has not passed yet,
     /// from their holders if necessary. It does not wait for new ones.
     fn tail_step(
         &self,
         _permitted: Arc<PermittedQuery>,
         _order: TailOrder,
-        local_seq: u64,
+        after: TailEntry,
         _bytes: usize,
     ) -> Boxed<'static, Result<TailStep, QueryFailure>> {
-        Box::pin(std::future::ready(Ok(TailStep { local_seq, ..TailStep::default() })))
+        Box::pin(std::future::ready(Ok(TailStep { local_seq: after.local_seq, ..TailStep::default() })))
     }
 }

@@ -24,7 +24,7 @@ pub struct PendingMark {
     pub local_seq: u64,
 }
 
-/// Where a tail with another member's mark goes on.
+/// Where a tail goes on. One with another member's mark has passed some blocks that arrived here later.
 #[derive(Clone, Debug)]
 pub struct TailEntry {
     /// It has passed everything up to this local sequence number.

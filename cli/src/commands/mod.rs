@@ -99,7 +99,7 @@ pub(crate) enum Command {
     Tail(tail::TailArgs),
     /// Print and acknowledge the events of a named subscription
     Subscribe(subscribe::SubscribeArgs),
-    /// List and delete subscriptions
+    /// List, move and delete subscriptions
     Subscriptions(subscriptions::SubscriptionsArgs),
     /// Show one event
     Show(show::ShowArgs),

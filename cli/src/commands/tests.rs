@@ -41,7 +41,7 @@ fn top_level_help_shows_examples_first() {
           query          Search and count events
           tail           Follow events as they are accepted
           subscribe      Print and acknowledge the events of a named subscription
-          subscriptions  List and delete subscriptions
+          subscriptions  List, move and delete subscriptions
           show           Show one event
           fields         List the fields of events
           values         List the values of a field

@@ -9,6 +9,9 @@ use crate::Error;
 use crate::connection::{Connection, Lines, parse};
 use crate::types::Row;
 
+/// Behind a load balancer, the same gap comes with a different cursor each time.
+const REFETCHES_MAX: u32 = 3;
+
 /// What a tail follows, and where it starts.
 #[derive(Clone, Debug, Default)]
 pub struct TailOptions {
@@ -48,12 +51,14 @@ pub struct Tail {
     retry_for: Duration,
     /// The cursor at which the node last skipped events.
     refetched: Option<String>,
+    /// How often it has asked again since the last event.
+    refetches: u32,
 }
 
 impl Tail {
     pub(crate) fn new(connection: Arc<Connection>, query: &str, options: TailOptions) -> Tail {
         let retry_for = connection.options.retry_for;
-        Tail { connection, query: query.to_owned(), options, lines: None, retry_for, refetched: None }
+        Tail { connection, query: query.to_owned(), options, lines: None, retry_for, refetched: None, refetches: 0 }
     }
 
     /// Waits for the next batch. Once the first has arrived, it reconnects for as long as that takes.
@@ -62,15 +67,19 @@ impl Tail {
             let batch = Arc::clone(&self.connection).retry(self.retry_for, || self.read_batch())?;
             self.retry_for = Duration::MAX;
             self.options.cursor = Some(batch.cursor.clone());
+            if !batch.events.is_empty() {
+                self.refetches = 0;
+            }
             if batch.skipped == 0 {
                 return Ok(batch);
             }
             // What a slow reader has missed is still in the log. What is skipped twice is not.
-            if self.refetched == self.options.cursor {
+            if self.refetched == self.options.cursor || self.refetches == REFETCHES_MAX {
                 self.connection.warn(&format!("the tail has skipped {} events", batch.skipped));
                 return Ok(batch);
             }
             self.refetched = Some(batch.cursor);
+            self.refetches += 1;
             self.lines = None;
         }
     }

@@ -37,6 +37,9 @@ function isCursor(line: object): line is { _cursor: string; _skipped?: number } 
   return '_cursor' in line && Object.keys(line).every((name) => name === '_cursor' || name === '_skipped');
 }
 
+/** Behind a load balancer, the same gap comes with a different cursor each time. */
+const REFETCHES_MAX = 3;
+
 export async function* tail(
   connection: Connection,
   query: string,
@@ -45,6 +48,7 @@ export async function* tail(
   const parameters = { q: query, since: options.since, class: options.class, cursor: options.cursor, cursors: true };
   let backoff = connection.backoff(options.signal);
   let refetched: string | undefined;
+  let refetches = 0;
   for (;;) {
     // Events wait for their cursor, because a new connection repeats all that came after the last one.
     const events: Row[] = [];
@@ -58,9 +62,11 @@ export async function* tail(
         backoff = connection.backoff(options.signal, Infinity);
         const { _cursor: cursor, _skipped: skipped = 0 } = line;
         parameters.cursor = cursor;
+        if (events.length > 0) refetches = 0;
         // What a slow reader has missed is still in the log. What is skipped twice is not.
-        if (skipped > 0 && refetched !== cursor) {
+        if (skipped > 0 && refetched !== cursor && refetches < REFETCHES_MAX) {
           refetched = cursor;
+          refetches += 1;
           throw new NetworkError('the tail has fallen behind');
         }
         if (skipped > 0) connection.warn(`the tail has skipped ${skipped} events`);

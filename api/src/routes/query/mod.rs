@@ -81,8 +81,8 @@ pub(super) fn routes(api: &mut Routes) {
             .about("Maximum number of rows; defaults to the query's own `limit`, else 100");
         op.query("cursor").about(
             "Cursor from the previous response; returns the next page. Events that arrived since are excluded, and \
-             relative times refer to the first page. A cursor from another node, or into a log that no longer exists, \
-             gets 410",
+             relative times refer to the first page. A cursor from another cluster, or into a log that no longer \
+             exists, gets 410",
         );
         op.query("class").of::<ClassName>().about("Class of events to search; defaults to `logs`");
         op.with(language_parameter).with(extra_filters_parameter).with(timeout_parameter);

@@ -14,8 +14,8 @@ use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 use vigil_backend::{
-    Backend, Boxed, MissingKind, Portion, QueryAnswer, QueryRequest, TailBatch, TailMark, TailOrder, TailReceiver,
-    TailStep, requester, run_blocking,
+    Backend, Boxed, MissingKind, Portion, QueryAnswer, QueryRequest, TailBatch, TailEntry, TailMark, TailOrder,
+    TailReceiver, TailStep, requester, run_blocking,
 };
 use vigil_index::Requester;
 use vigil_index::limits::{ANSWER_BYTES_MAX, ANSWER_ROWS_MAX};
@@ -305,7 +305,10 @@ impl Follower {
         let floor = self.passed.floor();
         let requested: Boxed<'static, _> = match self.unfinished.take() {
             Some(step) => Box::pin(std::future::ready(Ok(step))),
-            None => self.backend.upgrade()?.search().tail_step(permitted, order, floor, TAIL_CATCH_UP_BYTES),
+            None => {
+                let after = TailEntry { local_seq: floor, passed_blocks: self.passed_elsewhere.clone() };
+                self.backend.upgrade()?.search().tail_step(permitted, order, after, TAIL_CATCH_UP_BYTES)
+            }
         };
         let step = tokio::select! {
             biased;

@@ -34,7 +34,7 @@ fn warning(subscription: &Subscription) -> Option<Finding> {
     }
     let lag = Duration::from_secs(*lag_seconds);
     let fix = match readers {
-        0 => format!("start its consumer, or run: vigil subscriptions delete {name}"),
+        0 => format!("start its consumer; if it has none on any member, run: vigil subscriptions delete {name}"),
         _ => "add readers, and check that they acknowledge".to_owned(),
     };
     let what = format!("{name} is {} behind, and retention does not wait for it", span(lag));

@@ -34,14 +34,16 @@ struct Identity {
 enum Reach {
     /// The address of the target means the same everywhere.
     Network,
-    /// It is `localhost`, on the machine with this identity, if that is known.
+    /// It is `localhost` or the like, on the machine with this identity, if that is known.
     Loopback(Option<[u8; 32]>),
 }
 
 impl Reach {
     fn of(job: &Job) -> Reach {
         match job.settings.to.host() {
-            Some(host) if vigil_net::host::is_loopback(host) => Reach::Loopback(loopback::identity().map(|it| it.0)),
+            Some(host) if vigil_net::host::differs_by_machine(host) => {
+                Reach::Loopback(loopback::identity().map(|it| it.0))
+            }
             _ => Reach::Network,
         }
     }

@@ -159,8 +159,16 @@ impl Subscriptions {
         for (name, named) in subscriptions {
             let revision = named.revision();
             if told.revisions.get(&name) != Some(&revision) {
-                self.send(member, News { subscription: Some((name.clone(), named.stored())), ..News::default() })
-                    .await?;
+                let news = News { subscription: Some((name.clone(), named.stored())), ..News::default() };
+                match self.send(member, news).await {
+                    // A refusal concerns this subscription alone, and must not hold up the others.
+                    Err(error @ (CallError::Failed(_) | CallError::RequestTooLarge(_))) => {
+                        if !told.revisions.contains_key(&name) {
+                            tracing::warn!(subscription = name, %member, %error, "a member keeps no copy of a subscription");
+                        }
+                    }
+                    outcome => outcome?,
+                }
                 told.revisions.insert(name, revision);
             }
         }

@@ -37,7 +37,7 @@ pub(super) struct Stored {
 pub(super) struct Origins {
     /// Each is the short id of a node and a time.
     creations: BTreeSet<String>,
-    /// The node on which an earlier release created it. Such subscriptions of two nodes have separate consumers.
+    /// The node on which an earlier release created it. Such a subscription is merged only with its own copies.
     inherited_from: Option<String>,
 }
 
@@ -72,8 +72,9 @@ impl Definition {
 impl Stored {
     /// Whether another member's subscription of the same name is a copy of this one, or can become one.
     pub(super) fn can_merge(&self, other: &Stored) -> bool {
-        let inherited = self.origins.inherited_from.as_ref().zip(other.origins.inherited_from.as_ref());
-        inherited.is_none_or(|(ours, theirs)| ours == theirs) && self.definition.delivers_same_as(&other.definition)
+        // An earlier release did not note where a subscription started, so all before it would count as acknowledged.
+        self.origins.inherited_from == other.origins.inherited_from
+            && self.definition.delivers_same_as(&other.definition)
     }
 }
 
@@ -101,7 +102,6 @@ impl Origins {
 
     pub(super) fn merge(&mut self, other: &Origins) {
         self.creations.extend(other.creations.iter().cloned());
-        self.inherited_from = self.inherited_from.take().or_else(|| other.inherited_from.clone());
     }
 }
 

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use vigil_backend::{Absence, Obstacle, QueryFailure, TailBatch, TailOrder, TailStep};
+use vigil_backend::{Absence, Obstacle, QueryFailure, TailBatch, TailEntry, TailOrder, TailStep};
 use vigil_crdt::StoreError;
 use vigil_index::Supervisor;
 use vigil_model::Class;
@@ -46,7 +46,7 @@ impl Queries {
         &self,
         permitted: &PermittedQuery,
         order: TailOrder,
-        after: u64,
+        after: &TailEntry,
         bytes: usize,
         supervisor: &Supervisor,
     ) -> Result<TailStep, QueryFailure> {
@@ -84,8 +84,15 @@ impl Queries {
         Ok(step)
     }
 
-    /// Returns about `bytes` of the bodies that have their place after a local sequence number.
-    fn new_bodies(&self, class: Class, order: TailOrder, after: u64, bytes: usize) -> Result<NewBlocks, StoreError> {
+    /// Returns about `bytes` of the bodies that a tail has not passed yet.
+    fn new_bodies(
+        &self,
+        class: Class,
+        order: TailOrder,
+        start: &TailEntry,
+        bytes: usize,
+    ) -> Result<NewBlocks, StoreError> {
+        let TailEntry { local_seq: after, ref passed_blocks } = *start;
         let entries = LogFollower::after(after).next_blocks(&*self.store, self.buffer.local_seq())?;
         let Some(entries) = entries else { return Ok(NewBlocks { bodies: Vec::new(), local_seq: after, pruned: 0 }) };
         let mut bodies = Vec::new();
@@ -101,7 +108,8 @@ impl Queries {
                 TailOrder::Headers => !entry.backfill,
                 TailOrder::Bodies => self.store.arrived_at(entry.local_seq)?.has(class),
             };
-            if !has_place_here {
+            let passed = self.store.log_id(entry.block.log).and_then(|log| passed_blocks.get(&log));
+            if !has_place_here || passed.is_some_and(|passed| entry.block.seq < *passed) {
                 continue;
             }
             let Some(header) = self.store.header(entry.block)?.map(|signed| signed.header) else {

@@ -127,12 +127,10 @@ impl SearchBackend for SearchService {
         &self,
         permitted: Arc<PermittedQuery>,
         order: TailOrder,
-        local_seq: u64,
+        after: TailEntry,
         bytes: usize,
     ) -> Boxed<'static, Result<TailStep, QueryFailure>> {
         let queries = self.queries.clone();
-        Box::pin(
-            queries.supervised(move |it, supervisor| it.tail_step(&permitted, order, local_seq, bytes, supervisor)),
-        )
+        Box::pin(queries.supervised(move |it, supervisor| it.tail_step(&permitted, order, &after, bytes, supervisor)))
     }
 }

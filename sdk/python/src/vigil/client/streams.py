@@ -20,9 +20,14 @@ class TailBatch(NamedTuple):
     """The number of events, matching or not, that the node could not supply at this point."""
 
 
+# Behind a load balancer, the same gap comes with a different cursor each time.
+_REFETCHES_MAX = 3
+
+
 def tail(connection: Connection, parameters: dict[str, Any], cursor: str | None) -> Generator[TailBatch, None, None]:
     backoff = Backoff(connection.retry_for)
     refetched = None
+    refetches = 0
     while True:
         # Events wait for their cursor, because a new connection repeats all that came after the last one.
         events: list[Row] = []
@@ -39,9 +44,12 @@ def tail(connection: Connection, parameters: dict[str, Any], cursor: str | None)
                     batch = TailBatch(events, line["_cursor"], line.get("_skipped", 0))
                     cursor = batch.cursor
                     events = []
+                    if batch.events:
+                        refetches = 0
                     # What a slow reader has missed is still in the log. What is skipped twice is not.
-                    if batch.skipped and refetched != cursor:
+                    if batch.skipped and refetched != cursor and refetches < _REFETCHES_MAX:
                         refetched = cursor
+                        refetches += 1
                         raise NetworkError("the tail has fallen behind")
                     if batch.skipped:
                         logger.warning("the tail has skipped %d events", batch.skipped)
