@@ -168,6 +168,8 @@ pub enum MissingKind {
     Deleted,
     #[serde(rename = "no_holder")]
     NoHolder,
+    #[serde(rename = "lost")]
+    Lost,
     #[serde(rename = "other")]
     Other,
     /// A value of a later release.
@@ -228,7 +230,7 @@ pub struct QueryAnswer {
     /// before the query.
     pub as_of: AsOf,
     /// False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the
-    /// members in `missing` may hold more.
+    /// members in `missing` may hold more. Entries of the kind `lost` name a recorded gap, and leave it true.
     pub complete: bool,
     pub cursor: Option<String>,
     pub explain: Option<Explanation>,
@@ -243,8 +245,9 @@ pub struct QueryAnswer {
 }
 
 /// Why a subscription cannot deliver some events. `deleted`: Retention or a size limit has deleted them. `archived`:
-/// They have moved to cold storage. `elsewhere`: Only other members hold them, and `query.remote` is off. `malformed`:
-/// They are samples that cannot be decoded.
+/// They are in cold storage, which this node can neither read nor ask other members for. `elsewhere`: Only other
+/// members hold them, and `query.remote` is off. For an incident, its labels cannot be reached. `malformed`: They are
+/// samples that cannot be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[non_exhaustive]
 pub enum GapReason {

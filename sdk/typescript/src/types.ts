@@ -124,7 +124,7 @@ export interface Explanation {
 }
 
 /** The reasons for missing data that callers treat specially. */
-export type MissingKind = "offline" | "archived" | "deleted" | "no_holder" | "other";
+export type MissingKind = "offline" | "archived" | "deleted" | "no_holder" | "lost" | "other";
 
 /** A member that may hold events which this node lacks; `behind_events` is null if their number is unknown. */
 export interface Missing {
@@ -176,7 +176,7 @@ export interface QueryAnswer {
   as_of: AsOf;
   /**
    * False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the
-   * members in `missing` may hold more.
+   * members in `missing` may hold more. Entries of the kind `lost` name a recorded gap, and leave it true.
    */
   complete: boolean;
   cursor: string | null;
@@ -193,8 +193,9 @@ export interface QueryAnswer {
 
 /**
  * Why a subscription cannot deliver some events. `deleted`: Retention or a size limit has deleted them. `archived`:
- * They have moved to cold storage. `elsewhere`: Only other members hold them, and `query.remote` is off. `malformed`:
- * They are samples that cannot be decoded.
+ * They are in cold storage, which this node can neither read nor ask other members for. `elsewhere`: Only other members
+ * hold them, and `query.remote` is off. For an incident, its labels cannot be reached. `malformed`: They are samples
+ * that cannot be decoded.
  */
 export type GapReason = "deleted" | "archived" | "elsewhere" | "malformed";
 

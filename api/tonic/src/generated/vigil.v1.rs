@@ -360,7 +360,7 @@ pub struct QueryRequest {
     /// Rows per page, from 1 to 10,000. The default is the query's own limit, or else 100.
     #[prost(uint32, optional, tag = "6")]
     pub limit: ::core::option::Option<u32>,
-    /// The `cursor` of the previous page. Repeat the other fields, and ask the same node.
+    /// The `cursor` of the previous page. Repeat the other fields. Any full member can answer.
     #[prost(string, tag = "7")]
     pub cursor: ::prost::alloc::string::String,
     /// Filters that events must match as well.
@@ -480,7 +480,7 @@ pub struct TailRequest {
     /// Begin with the newest 10,000 events since this time: RFC 3339, or a duration before now such as `15m`.
     #[prost(string, tag = "4")]
     pub since: ::prost::alloc::string::String,
-    /// Continue after the `cursor` of an earlier tail of the same node.
+    /// Continue after the `cursor` of an earlier tail at any full member.
     #[prost(string, tag = "5")]
     pub cursor: ::prost::alloc::string::String,
     /// Filters that events must match as well.
@@ -1168,7 +1168,7 @@ pub mod subscription_service_server {
             &self,
             request: tonic::Request<super::GetSubscriptionRequest>,
         ) -> std::result::Result<tonic::Response<super::Subscription>, tonic::Status>;
-        /// Returns the subscriptions on this node that the caller may see.
+        /// Returns the subscriptions that the caller may see.
         async fn list_subscriptions(
             &self,
             request: tonic::Request<super::ListSubscriptionsRequest>,

@@ -509,6 +509,8 @@ export type BackupDone = {
   identity: boolean;
   /** An older backup that was not removed, because no kept one has the node's secret key. */
   kept_for_identity?: string;
+  /** Number of events that are neither in the backup nor in cold storage, because only other members hold them. */
+  lacking: number;
   /** Bytes that no earlier backup there contained. */
   new_bytes: number;
   /** The backup's directory. */
@@ -521,6 +523,16 @@ export type BackupDone = {
   took_ms: number;
   /** Why the copied data may be damaged, or why an earlier backup that may hold the last copy of events was kept. */
   warning?: string;
+};
+
+/** Events of one member that a set of backups lacks. */
+export type BackupGap = {
+  /** The number of events in the affected blocks, of which the set may have some. Null if unknown. */
+  events: number | null;
+  /** The name of the member that accepted them. */
+  name: string;
+  /** What is lacking, in words. */
+  reason: string;
 };
 
 /** `GET /v1/backup`. */
@@ -565,6 +577,20 @@ export type BackupSchedule = {
   remark?: string;
   /** `backup.to` */
   to: string;
+};
+
+/** One backup of each member, judged together. */
+export type BackupSet = {
+  /** The time of the oldest backup, RFC 3339. Null if no backup counts. */
+  as_of: string | null;
+  /** All members, by name. */
+  members: MemberBackup[];
+  /** What the set lacks. */
+  missing: BackupGap[];
+  /** Whether a backup leaves out events because they are in cold storage. */
+  needs_archive: boolean;
+  /** Whether every unexpired event that any member had sealed by `as_of` is in one of the backups or in cold storage. */
+  whole: boolean;
 };
 
 /** A calendar feed. */
@@ -873,8 +899,8 @@ export type Contacts = {
   quiet_hours?: QuietHours | null;
 };
 
-/** The state of one member's copy of another's events. `complete`: It holds them all, except perhaps those of the last seconds. `copying`: It is connected and lacks some. `offline`: It is not connected. `silent`: It has been silent for so long that its copy no longer counts. */
-export type CopyState = "complete" | "copying" | "offline" | "silent";
+/** The state of one member's copy of another's events. `complete`: It holds them all, except perhaps those of the last seconds. `copying`: It is connected and lacks some. `lost`: It lacks some that no other member holds either. `offline`: It is not connected. `silent`: It has been silent for so long that its copy no longer counts. */
+export type CopyState = "complete" | "copying" | "lost" | "offline" | "silent";
 
 /** An error of a request that needs a password. */
 export type CredentialsRefused = {
@@ -1344,7 +1370,7 @@ export type EventContext = {
   answered_by?: string[];
   /** The queried state. Two nodes with the same `frontier` hold the same events; `arrival` is the local sequence number. A complete answer holds every event that a member had sealed by `time`, which is less than five seconds before the query. */
   as_of: AsOf;
-  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. */
+  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. Entries of the kind `lost` name a recorded gap, and leave it true. */
   complete: boolean;
   /** Probable mistakes in the query; absent if there are none. */
   hints?: string[];
@@ -1431,7 +1457,7 @@ export type Fields = {
   answered_by?: string[];
   /** The queried state. Two nodes with the same `frontier` hold the same events; `arrival` is the local sequence number. A complete answer holds every event that a member had sealed by `time`, which is less than five seconds before the query. */
   as_of: AsOf;
-  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. */
+  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. Entries of the kind `lost` name a recorded gap, and leave it true. */
   complete: boolean;
   fields: FieldCount[];
   /** Probable mistakes in the query; absent if there are none. */
@@ -1751,7 +1777,7 @@ export type FoundTrace = {
   trace_id: string;
 };
 
-/** Why a subscription cannot deliver some events. `deleted`: Retention or a size limit has deleted them. `archived`: They have moved to cold storage. `elsewhere`: Only other members hold them, and `query.remote` is off. `malformed`: They are samples that cannot be decoded. */
+/** Why a subscription cannot deliver some events. `deleted`: Retention or a size limit has deleted them. `archived`: They are in cold storage, which this node can neither read nor ask other members for. `elsewhere`: Only other members hold them, and `query.remote` is off. For an incident, its labels cannot be reached. `malformed`: They are samples that cannot be decoded. */
 export type GapReason = "deleted" | "archived" | "elsewhere" | "malformed";
 
 /** A role with its scope. */
@@ -1822,7 +1848,7 @@ export type Hits = {
   answered_by?: string[];
   /** The queried state. Two nodes with the same `frontier` hold the same events; `arrival` is the local sequence number. A complete answer holds every event that a member had sealed by `time`, which is less than five seconds before the query. */
   as_of: AsOf;
-  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. */
+  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. Entries of the kind `lost` name a recorded gap, and leave it true. */
   complete: boolean;
   /** Probable mistakes in the query; absent if there are none. */
   hints?: string[];
@@ -2440,6 +2466,32 @@ export type Login = {
   password: string;
 };
 
+/** Response of `POST /v1/placement/losses`. */
+export type LossReport = {
+  /** Whether a loss was recorded. */
+  accepted: boolean;
+  /** What no member holds, apart from the losses that were accepted earlier. */
+  lost: LostEvents[];
+};
+
+/** `POST /v1/placement/losses` */
+export type LossRequest = {
+  /** Only list what is lost. */
+  dry_run?: boolean;
+};
+
+/** The lost events of one class that one member took in. */
+export type LostEvents = {
+  /** The member's name. */
+  author: string;
+  class: string;
+  events: number;
+  /** The time of the newest, RFC 3339. */
+  newest: string;
+  /** The time of the oldest, RFC 3339. */
+  oldest: string;
+};
+
 /** The signed-in user and their session. */
 export type Me = {
   /** Absolute expiry time, RFC 3339. */
@@ -2455,6 +2507,22 @@ export type Me = {
   /** Whether those allow reading rules, schedules and other shared documents. */
   reads_documents: boolean;
   user: User;
+};
+
+/** A member's part of a set of backups. */
+export type MemberBackup = {
+  /** Lower bound on the number of events of all classes in it. */
+  events: number;
+  /** When it was made, RFC 3339. */
+  made: string | null;
+  /** The member's name. */
+  name: string;
+  /** The member's key. */
+  node: string;
+  /** The backup's directory on the member's machine. Null if there is none. */
+  path: string | null;
+  /** Why the member has no backup that counts. Null if it has one. */
+  problem: string | null;
 };
 
 /** Erasure progress of one member. */
@@ -2529,7 +2597,7 @@ export type Missing = {
 };
 
 /** The reasons for missing data that callers treat specially. */
-export type MissingKind = "offline" | "archived" | "deleted" | "no_holder" | "other";
+export type MissingKind = "offline" | "archived" | "deleted" | "no_holder" | "lost" | "other";
 
 /** Whether the node accepts events, and if not, why. */
 export type ModeCode = "ok" | "no_space" | "store" | "fenced" | "stopping" | "unknown";
@@ -3064,7 +3132,7 @@ export type QueryAnswer = {
   answered_by?: string[];
   /** The queried state. Two nodes with the same `frontier` hold the same events; `arrival` is the local sequence number. A complete answer holds every event that a member had sealed by `time`, which is less than five seconds before the query. */
   as_of: AsOf;
-  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. */
+  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. Entries of the kind `lost` name a recorded gap, and leave it true. */
   complete: boolean;
   cursor: string | null;
   explain?: Explanation;
@@ -3914,6 +3982,12 @@ export type SecurityStatus = {
   unscrubbed_sources: string[];
 };
 
+/** `POST /v1/subscriptions/{name}/seek` */
+export type SeekRequest = {
+  /** `start`, `now`, a time such as `2h` or a timestamp, or `set-aside` to deliver the events again that were set aside. */
+  to: string;
+};
+
 /** The link to `vigil-sensor`. `connecting`: The node waits for its first report. `connected`: It delivers. `absent`: It does not run or answer, so the node polls. `off`: The settings do without it. */
 export type SensorState = "connecting" | "connected" | "absent" | "off";
 
@@ -4443,8 +4517,12 @@ export type Subscription = {
   /** Why some events cannot be delivered at present. */
   problem: string | null;
   query: string;
-  /** Number of connected readers. */
+  /** Number of readers that are connected to this node. */
   readers: number;
+  /** The ids of the events that were set aside. */
+  set_aside: string[];
+  /** After how many failures an event is set aside; null for never. */
+  set_aside_after: number | null;
 };
 
 /** Events that a reader of a subscription must acknowledge. There may be none if there are gaps. */
@@ -4468,7 +4546,7 @@ export type SubscriptionGap = {
 
 /** `GET /v1/subscriptions` */
 export type SubscriptionList = {
-  /** The name of the node. Other members have their own subscriptions. */
+  /** The name of the node that has answered. */
   node: string;
   subscriptions: Subscription[];
 };
@@ -4481,6 +4559,8 @@ export type SubscriptionRequest = {
   from_start?: boolean;
   /** VQL, with pipes that process one event at a time. Defaults to the stored query, or to `*` for a new name. */
   query?: string | null;
+  /** Sets an event aside once readers have failed on it this many times; 0 for never. Defaults to the stored number, or to never for a new name. */
+  set_aside_after?: number | null;
 };
 
 /** A service or host where the problem may have started. */
@@ -4756,7 +4836,7 @@ export type Values = {
   answered_by?: string[];
   /** The queried state. Two nodes with the same `frontier` hold the same events; `arrival` is the local sequence number. A complete answer holds every event that a member had sealed by `time`, which is less than five seconds before the query. */
   as_of: AsOf;
-  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. */
+  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. Entries of the kind `lost` name a recorded gap, and leave it true. */
   complete: boolean;
   /** Probable mistakes in the query; absent if there are none. */
   hints?: string[];

@@ -133,7 +133,7 @@ Explanation = TypedDict("Explanation", {
 
 
 # The reasons for missing data that callers treat specially.
-MissingKind = Literal["offline", "archived", "deleted", "no_holder", "other"]
+MissingKind = Literal["offline", "archived", "deleted", "no_holder", "lost", "other"]
 
 
 # A member that may hold events which this node lacks; `behind_events` is null if their number is unknown.
@@ -187,7 +187,7 @@ class _QueryAnswer(TypedDict):
     # before the query.
     as_of: AsOf
     # False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the
-    # members in `missing` may hold more.
+    # members in `missing` may hold more. Entries of the kind `lost` name a recorded gap, and leave it true.
     complete: bool
     missing: List[Missing]
 
@@ -205,8 +205,9 @@ class QueryAnswer(_QueryAnswer, total=False):
 
 
 # Why a subscription cannot deliver some events. `deleted`: Retention or a size limit has deleted them. `archived`: They
-# have moved to cold storage. `elsewhere`: Only other members hold them, and `query.remote` is off. `malformed`: They
-# are samples that cannot be decoded.
+# are in cold storage, which this node can neither read nor ask other members for. `elsewhere`: Only other members hold
+# them, and `query.remote` is off. For an incident, its labels cannot be reached. `malformed`: They are samples that
+# cannot be decoded.
 GapReason = Literal["deleted", "archived", "elsewhere", "malformed"]
 
 
