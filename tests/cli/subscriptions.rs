@@ -271,8 +271,10 @@ fn events_and_samples_of_other_members_are_fetched_and_wait_for_their_holder() {
     let [full, edge] = &mut cluster.sites[..] else { unreachable!("two sites were started") };
     assert_eq!(edge.records_here("logs"), 0);
     assert_eq!(read(edge, "all --from-start --limit 3", "n"), [0, 1, 2]);
-    for site in [&*full, edge] {
-        assert_eq!(read(site, "load host:b --class metrics --from-start --limit 2", "_value"), [1.5, 2.5]);
+    // Members share a subscription of one name, so each reads its own.
+    for (site, name) in [(&*full, "near"), (edge, "far")] {
+        let arguments = format!("{name} host:b --class metrics --from-start --limit 2");
+        assert_eq!(read(site, &arguments, "_value"), [1.5, 2.5]);
     }
 
     full.stop();
