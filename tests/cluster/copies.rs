@@ -170,8 +170,10 @@ fn the_last_holder_is_removed_only_with_now_and_its_loss_can_be_accepted() {
     }
     assert!(command(&["query", COUNT]).contains("gap: a: lost: the loss of its logs in blocks "));
     assert!(command(&["placement", "accept-loss", "--yes"]).contains("No events are lost"));
-    let subscribed = command(&["subscribe", "all", "* | fields case", "--from-start", "--json", "--limit", "7"]);
-    assert_eq!(subscribed.matches("later").count(), 7, "a subscription passes the loss: {subscribed}");
+    let url = &left.node().url;
+    let subscribed = run(&["subscribe", "all", "*", "--from-start", "--limit", "7", "--json", "--url", url]);
+    assert_eq!(subscribed.status.code(), Some(6), "a subscription passes the loss: {subscribed:?}");
+    assert!(String::from_utf8_lossy(&subscribed.stderr).contains("a gap of up to 100 events"), "{subscribed:?}");
     assert_ne!(left.doctor("remote queries")["verdict"], "warning");
 }
 
