@@ -174,13 +174,17 @@ fn released_subscriptions_are_shared_but_those_of_one_name_stay_apart() {
         site.start();
     };
     upgrade(&mut cluster.sites[1]);
+    // The others may not notice so quick a restart, so it gets their subscriptions when it is asked for them.
+    let status_at = |site: &Site| site.client().get("/v1/subscriptions/beside-old-members", &[]).map(|it| it.status);
+    cluster.sites[1].wait("it fetches a copy", |site| status_at(site).is_ok_and(|status| status == 200));
     cluster.running().take(2).for_each(|site| site.wait_equal(2, |site| names(site).len()));
     assert_eq!(consume(&cluster.sites[0], 2), [2, 3]);
 
     upgrade(&mut cluster.sites[2]);
     let separate = &cluster.sites[2];
-    separate.wait("it warns", |site| get(site, ORDERS, &[])["problem"].to_string().contains("separate subscription"));
+    cluster.wait_in_step();
     assert_eq!(consume(separate, 6), Vec::from_iter(0..6));
+    separate.wait("it warns", |site| get(site, ORDERS, &[])["problem"].to_string().contains("separate subscription"));
 }
 
 #[test]
