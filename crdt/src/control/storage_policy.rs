@@ -170,6 +170,14 @@ impl Control {
         policies.any(|policy| !policy.size_limited.union(policy.frees_disk).is_empty())
     }
 
+    fn is_under_hold(&self, deleted: &DeletedBodies<'_>) -> bool {
+        self.holds().active().any(|hold| {
+            let overlaps =
+                |(first, last)| hold.from.is_none_or(|from| from <= last) && hold.to.is_none_or(|to| first < to);
+            hold.classes.has(deleted.class) && deleted.dropped.time_spans().any(overlaps)
+        })
+    }
+
     /// Returns the other members that may hold unexpired events among those that a node has deleted.
     ///
     /// An event has expired on a member once its author's rule or the member's own rule says so, even if the next
@@ -177,11 +185,7 @@ impl Control {
     pub fn possible_holders(&self, deleted: &DeletedBodies<'_>, now: Timestamp) -> Vec<NodeId> {
         let DeletedBodies { by, policy, log, class, dropped, seqs } = *deleted;
         let policy_of = |node: &NodeId| if *node == by { Some(policy) } else { self.storage_policy(node) };
-        let is_under_hold = self.holds().active().any(|hold| {
-            let overlaps =
-                |(first, last)| hold.from.is_none_or(|from| from <= last) && hold.to.is_none_or(|to| first < to);
-            hold.classes.has(class) && dropped.time_spans().any(overlaps)
-        });
+        let is_under_hold = self.is_under_hold(deleted);
         let is_expired_by = |rules: &StoragePolicy| {
             // A hold that came after the deletion here may have saved the events there.
             let is_held_there = is_under_hold && policy.deletes_before(rules, class);
@@ -208,13 +212,16 @@ impl Control {
     /// Returns whether answers that need the deleted bodies are incomplete, and if so, the members that may hold them.
     /// Those members have reported dropping all bodies below `dropped_by_all`.
     pub fn lacking(&self, deleted: &DeletedBodies<'_>, dropped_by_all: u64, now: Timestamp) -> Option<Vec<NodeId>> {
-        let DeletedBodies { policy, class, dropped, seqs, .. } = *deleted;
+        let DeletedBodies { policy, log, class, dropped, seqs, .. } = *deleted;
         let end = seqs.last()?.end;
         let holders = if dropped_by_all >= end { Vec::new() } else { self.possible_holders(deleted, now) };
         // Events that went before their time are a loss even if no member has them. No guard was asked about them.
-        let may_be_guarded = policy.keep_rules != 0 || self.holds().active().next().is_some();
+        let may_be_guarded = policy.keep_rules != 0 || self.is_under_hold(deleted);
         let went_early = deleted.has_early() && (may_be_guarded || !policy.has_expired(class, dropped.last, now));
-        (went_early || !holders.is_empty()).then_some(holders)
+        // Their author asked the holds and its own keep rules before it marked them.
+        let has_own_rules = policy.keeps_more_than(self.storage_policy(&log.node).unwrap_or(&StoragePolicy::default()));
+        let has_expired_since = !has_own_rules && ranges::subtract(seqs, &self.expired(&log, class)).is_empty();
+        ((went_early && !has_expired_since) || !holders.is_empty()).then_some(holders)
     }
 }
 

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use vigil_crdt::LogHead;
-use vigil_model::ranges::{self, Ranges};
-use vigil_model::{Class, ClassSet, LogId, Timestamp};
+use vigil_model::{Class, ClassSet, LogId, Timestamp, ranges};
 use vigil_query::TimeRange;
 
 use super::directory::{Extent, Lack};
@@ -51,11 +50,6 @@ impl Holdings {
     fn lacks(&self, service: &BackupService, class: Class) -> Vec<Lack> {
         let control = service.members.snapshot();
         let fates = service.retention.gaps.fates(&*service.store, &service.members, class, &TimeRange::ALL);
-        let deleted_everywhere: BTreeMap<LogId, Ranges> = fates
-            .into_iter()
-            .filter(|(.., fate)| *fate == Fate::Irrelevant)
-            .map(|(log, seqs, _)| (log, seqs))
-            .collect();
         let archived = service.cold_storage.archived_within_reach(class);
         let mut lacks = Vec::new();
         for before in &self.before {
@@ -65,7 +59,8 @@ impl Holdings {
             let mut absent =
                 ranges::clip(&ranges::union(&before.absent_seqs(class), &after.absent_seqs(class)), 0..end);
             let expired = control.expired(&log, class);
-            for needless in [Some(&expired), deleted_everywhere.get(&log), archived.get(&log)].into_iter().flatten() {
+            let deleted_everywhere = fates.iter().filter(|(of, _, fate)| *of == log && *fate == Fate::Irrelevant);
+            for needless in deleted_everywhere.map(|(_, seqs, _)| seqs).chain([&expired]).chain(archived.get(&log)) {
                 absent = ranges::subtract(&absent, needless);
             }
             for Stretch { seqs, events, .. } in stretches(&*service.store, after, class, &absent) {

@@ -11,6 +11,7 @@ use vigil_model::{Class, LogId, NodeId, Timestamp};
 use vigil_node::Node;
 use vigil_query::TimeRange;
 
+use super::aged::AgedBodies;
 use crate::base::clock;
 use crate::base::cluster::members::Members;
 
@@ -24,6 +25,7 @@ pub(crate) struct Gaps {
     pub(super) policy: RwLock<StoragePolicy>,
     /// For each class of a log, the seq below which all possible holders have reported dropping the bodies too.
     pub(super) dropped_by_all: RwLock<BTreeMap<(LogId, Class), u64>>,
+    aged: AgedBodies,
 }
 
 /// What has become of bodies that this node has deleted, as far as one query is concerned.
@@ -81,6 +83,39 @@ pub(crate) fn has_deleted(store: &dyn LogStore, control: &Control, class: Class,
 }
 
 impl Gaps {
+    /// Takes the bodies that have expired everywhere out of a gap, and returns them. They would otherwise share the fate
+    /// of its youngest body.
+    fn take_expired(&self, store: &dyn LogStore, members: &Members, gap: &mut Gap) -> Ranges {
+        let control = members.snapshot();
+        let policy = self.policy.read().clone();
+        let now = clock::now();
+        let whole = gap.deleted(members.me(), &policy);
+        let is_missed = |part: DeletedBodies<'_>| control.lacking(&part, 0, now).is_some();
+        let unmarked = ranges::subtract(&gap.seqs, &control.expired(&gap.log, gap.class));
+        let marked = ranges::subtract(&gap.seqs, &unmarked);
+        let mut expired = if is_missed(DeletedBodies { seqs: &marked, ..whole }) { Ranges::new() } else { marked };
+
+        let has_expired = |last| policy.has_expired(gap.class, last, now);
+        let may_have_both = has_expired(gap.dropped.first) && !has_expired(gap.dropped.last);
+        if let Some(number) = store.log_number(&gap.log).filter(|_| may_have_both) {
+            let aged = self.aged.among(store, (number, gap.class), &unmarked, has_expired);
+            let dropped = Dropped { last: aged.last, future: None, ..gap.dropped.clone() };
+            if !is_missed(DeletedBodies { seqs: &aged.seqs, dropped: &dropped, ..whole }) {
+                expired = ranges::union(&expired, &aged.seqs);
+            }
+        }
+        gap.seqs = ranges::subtract(&gap.seqs, &expired);
+        expired
+    }
+
+    fn without_expired(&self, store: &dyn LogStore, members: &Members, mut gaps: Vec<Gap>) -> Vec<Gap> {
+        gaps.retain_mut(|gap| {
+            self.take_expired(store, members, gap);
+            !gap.seqs.is_empty()
+        });
+        gaps
+    }
+
     /// Returns what a query of `class` and `time` is missing because this node has deleted it.
     pub(crate) fn missing(
         &self,
@@ -89,7 +124,8 @@ impl Gaps {
         class: Class,
         time: &TimeRange,
     ) -> Option<Missing> {
-        self.describe(members, gaps_within(store, &members.snapshot(), class, time))
+        let gaps = gaps_within(store, &members.snapshot(), class, time);
+        self.describe(members, self.without_expired(store, members, gaps))
     }
 
     /// Like [`Gaps::missing`], for a query that has asked the members that may hold the events.
@@ -101,13 +137,13 @@ impl Gaps {
         time: &TimeRange,
     ) -> Option<Missing> {
         let control = members.snapshot();
-        let all = gaps_within(store, &control, class, time);
+        let all = self.without_expired(store, members, gaps_within(store, &control, class, time));
         let mut gaps: Vec<Gap> = all.into_iter().filter_map(|gap| gap.without_accepted_loss(&control)).collect();
         gaps.retain(|gap| self.fate(members, gap) == Fate::Lost);
         self.describe(members, gaps)
     }
 
-    /// Returns the deleted bodies of a class that are not in cold storage, by log.
+    /// Returns the deleted bodies of a class that are not in cold storage. A log may have several entries.
     pub(crate) fn fates(
         &self,
         store: &dyn LogStore,
@@ -116,17 +152,23 @@ impl Gaps {
         time: &TimeRange,
     ) -> Vec<(LogId, Ranges, Fate)> {
         let control = members.snapshot();
-        let with_fate = |gap: Gap| {
-            let is_of_time = gap.dropped.time_spans().any(|(first, last)| time.overlaps(first, last));
-            let fate = if is_of_time { self.fate(members, &gap) } else { Fate::Irrelevant };
-            if fate == Fate::Irrelevant || control.lost(&gap.log, class).is_empty() {
-                return Some((gap.log, gap.seqs, fate));
+        let mut fates = Vec::new();
+        for mut gap in gaps(store, &control, |of, _| of == class) {
+            if !gap.dropped.time_spans().any(|(first, last)| time.overlaps(first, last)) {
+                fates.push((gap.log, gap.seqs, Fate::Irrelevant));
+                continue;
             }
-            let rest = gap.without_accepted_loss(&control)?;
-            let fate = self.fate(members, &rest);
-            Some((rest.log, rest.seqs, fate))
-        };
-        gaps(store, &control, |of, _| of == class).into_iter().filter_map(with_fate).collect()
+            fates.push((gap.log, self.take_expired(store, members, &mut gap), Fate::Irrelevant));
+            let fate = self.fate(members, &gap);
+            if fate == Fate::Irrelevant || control.lost(&gap.log, class).is_empty() {
+                fates.push((gap.log, gap.seqs, fate));
+            } else if let Some(rest) = gap.without_accepted_loss(&control) {
+                let fate = self.fate(members, &rest);
+                fates.push((rest.log, rest.seqs, fate));
+            }
+        }
+        fates.retain(|(_, seqs, _)| !seqs.is_empty());
+        fates
     }
 
     fn fate(&self, members: &Members, gap: &Gap) -> Fate {
@@ -149,7 +191,8 @@ impl Gaps {
         seqs: std::ops::Range<u64>,
         has_asked_members: bool,
     ) -> Option<Missing> {
-        let mut gaps = gaps(store, &members.snapshot(), |of, dropped| of == class && dropped.touches(&seqs));
+        let touched = gaps(store, &members.snapshot(), |of, dropped| of == class && dropped.touches(&seqs));
+        let mut gaps = self.without_expired(store, members, touched);
         gaps.retain(|gap| gap.log == *log && (!has_asked_members || self.fate(members, gap) == Fate::Lost));
         self.describe(members, gaps)
     }

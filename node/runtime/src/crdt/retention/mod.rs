@@ -7,6 +7,7 @@
 //! `free_disk` affect only the local copy. Results list what was deleted as `dropped_here` while another member may still
 //! hold it ([`gaps`]).
 
+mod aged;
 mod bodies;
 mod clock_guard;
 pub(crate) mod gaps;

@@ -59,11 +59,25 @@ impl Lake {
     /// Returns, by author, the unexpired blocks that are neither in the table nor on this node.
     pub(super) fn gaps(&self, class: Class) -> Result<Vec<LakeGap>, LakeError> {
         let expired = self.expired(class)?;
-        let overdue = clock::now().minus(self.settings.interval * GAP_INTERVALS);
+        let control = self.members.snapshot();
+        let now = clock::now();
+        let overdue = now.minus(self.settings.interval * GAP_INTERVALS);
         let mut blocks: BTreeMap<NodeId, u64> = BTreeMap::new();
         for head in self.store.log_heads() {
+            // An author marks expired blocks only now and then, and a removed or restricted one never does.
+            let policy = control.ageing_policy(&self.members.me(), &head.log.node, class);
+            let may_be_protected = policy.is_some_and(|policy| control.may_protect(policy, class));
+            let dropped = head.dropped_seqs(class);
+            let has_expired = |seq, aged_from| {
+                let is_past_age = policy.is_some_and(|policy| policy.has_expired(class, aged_from, now));
+                is_past_age && (!may_be_protected || ranges::containing(&dropped, seq).is_some())
+            };
             let may_have_old_events = |seq| match self.store.header(BlockRef { log: head.number, seq }) {
-                Ok(Some(signed)) => signed.header.body(class).is_some() && signed.header.sealed.time() < overdue,
+                Ok(Some(signed)) => {
+                    let sealed = signed.header.sealed.time();
+                    let body = signed.header.body(class);
+                    sealed < overdue && body.is_some_and(|body| !has_expired(seq, body.last.min(sealed)))
+                }
                 Ok(None) | Err(_) => true,
             };
             let expired = expired.get(&head.log).map_or(&[][..], Vec::as_slice);
