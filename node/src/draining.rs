@@ -60,10 +60,9 @@ impl Node {
             let control = if log.node == *member { trusted } else { &self.control };
             for class in Class::ALL.into_iter().filter(|class| *class != Class::Control) {
                 // What has expired everywhere, is lost already or is in cold storage does not depend on the member.
-                let from = control.cold_storage_until(log, class, control.retired(log, class));
                 let only = self.gossip.bodies_only_with(member, &others, log, class, stays(&log.node));
                 let gone = ranges::union(&control.expired(log, class), control.lost(log, class));
-                let live = ranges::subtract(&ranges::clip(&only, from..u64::MAX), &gone);
+                let live = ranges::subtract(&only, &ranges::union(&gone, &control.archived(log, class)));
                 bodies.extend(live.into_iter().map(|seqs| (*log, class, seqs)));
             }
         }

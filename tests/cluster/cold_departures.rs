@@ -125,3 +125,24 @@ fn the_objects_of_a_removed_member_expire_unless_a_hold_or_a_longer_rule_keeps_t
         assert_eq!(whole_count(site), 50);
     }
 }
+
+#[test]
+fn an_object_stays_listed_if_the_remover_of_its_author_had_not_heard_of_it() {
+    let store = tempfile::tempdir().expect("a place for tests");
+    let shared = settings(store.path());
+    let mut cluster = Cluster::asking_members(&[("hq", &shared), ("office", &shared), ("shop", "")]);
+    cluster.wait_in_step();
+    cluster.sites[0].stop();
+    cluster.sites[2].client().ingest(&dated_events(0..100, "old", -DAY));
+    cluster.sites[1].wait_equal(100, |office| office.records_here("logs"));
+    cluster.sites[2].restart_with_settings(&shared);
+    wait_archived(&cluster.sites[1], 100);
+    cluster.running().for_each(|site| site.wait_equal(0, |site| site.records_here("logs")));
+    cluster.sites[2].kill();
+    cluster.sites[1].stop();
+    cluster.sites[0].start();
+    remove(&cluster.sites[0], "shop");
+
+    cluster.sites[1].start();
+    cluster.running().for_each(|site| site.wait_equal(100, whole_count));
+}

@@ -1,5 +1,6 @@
 //! Finds the missing bodies that no member can send any more, because they have moved to cold storage.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -25,18 +26,15 @@ pub(super) fn only_in_cold_storage(cold_storage: &ColdStorage) -> BTreeSet<(LogI
     }
     for head in store.log_heads() {
         for class in ClassSet::ALL.without(ClassSet::ALWAYS).iter() {
-            let Some(seqs) = archived_gap(&**store, &control, &head, class) else { continue };
+            let gaps = archived_gaps(&**store, &control, &head, class);
+            let Some(last) = gaps.last() else { continue };
             let (log, peers) = (head.log, peers.clone());
             let Some(reported) = admin.inspect(move |node| reported_by(node, &peers, &log, class)).flatten() else {
                 continue;
             };
             // A report includes the blocks that have no body of the class.
-            let may_have_body = |seq| match store.header(BlockRef { log: head.number, seq }) {
-                Ok(Some(signed)) => signed.header.body(class).is_some(),
-                Ok(None) | Err(_) => true,
-            };
-            if !ranges::clip(&reported, seqs.clone()).into_iter().flatten().any(may_have_body) {
-                lost.insert((log, class, seqs.end));
+            if !gaps.iter().any(|gap| may_list_body(&**store, &head, class, ranges::clip(&reported, gap.clone()))) {
+                lost.insert((log, class, last.end));
             }
         }
     }
@@ -51,13 +49,37 @@ fn reported_by(node: &Node, peers: &[NodeId], log: &LogId, class: Class) -> Opti
     is_heard.then(|| ranges::normalise(reported.collect()))
 }
 
-/// Returns the first missing bodies of a log, as far as cold storage has them and no earlier body is here.
-fn archived_gap(store: &dyn LogStore, control: &Control, head: &LogHead, class: Class) -> Option<Range<u64>> {
-    let gap = head.missing[usize::from(class.number())].first()?;
-    let until = gap.end.min(control.cold_storage_until(&head.log, class, control.retired(&head.log, class)));
-    let has_earlier_body = || {
-        let first_held = Bodies::from(store, head.number, class, floor(head, class)).next();
-        first_held.is_some_and(|body| body.seq < until)
-    };
-    (until > gap.start && !has_earlier_body()).then_some(gap.start..until)
+/// Returns the first missing bodies of a log, as far as cold storage has them and no earlier body is here. Expired
+/// bodies may lie between them, which a removed author never marks.
+fn archived_gaps(store: &dyn LogStore, control: &Control, head: &LogHead, class: Class) -> Ranges {
+    let first_held = LazyCell::new(|| Bodies::from(store, head.number, class, floor(head, class)).next());
+    let covered =
+        LazyCell::new(|| ranges::union(&control.archived(&head.log, class), &control.expired(&head.log, class)));
+    let mut gaps = Ranges::new();
+    for gap in &head.missing[usize::from(class.number())] {
+        let Some(until) = ranges::containing(&covered, gap.start).map(|covered| covered.end.min(gap.end)) else {
+            break;
+        };
+        if first_held.is_some_and(|body| body.seq < until) {
+            break;
+        }
+        gaps.push(gap.start..until);
+        if may_list_body(store, head, class, std::iter::once(until..gap.end)) {
+            break;
+        }
+    }
+    gaps
+}
+
+/// Whether one of these blocks has a body of the class, or no readable header.
+pub(super) fn may_list_body(
+    store: &dyn LogStore,
+    head: &LogHead,
+    class: Class,
+    seqs: impl IntoIterator<Item = Range<u64>>,
+) -> bool {
+    seqs.into_iter().flatten().any(|seq| match store.header(BlockRef { log: head.number, seq }) {
+        Ok(Some(signed)) => signed.header.body(class).is_some(),
+        Ok(None) | Err(_) => true,
+    })
 }

@@ -13,10 +13,11 @@ use vigil_node::RetireWhy;
 use super::ColdStorage;
 use super::encryption::RecoveryKey;
 use super::error::ColdStorageError;
-use super::lost::only_in_cold_storage;
+use super::lost::{may_list_body, only_in_cold_storage};
 use super::orphans::Orphans;
 use super::pack::{self, ErasureFilter, Limits};
 use super::removed_members::RemovedMembers;
+use super::voided::VoidedObjects;
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::headers::sealed;
@@ -56,7 +57,7 @@ pub(crate) struct ColdStorageWorker {
     versioning_due: Instant,
     /// When this process started; `None` once the search for unlisted objects has run.
     unlisted: Option<Instant>,
-    /// Objects listed by that search, until erasures are applied to them: earlier requests did not know of them.
+    /// Objects listed by that search or after a removal, until erasures are applied to them: earlier requests did not know of them.
     adopted: Vec<ColdObject>,
     /// Numbers of erased events and of released holds at the last search for such events that exist only in cold
     /// storage.
@@ -67,6 +68,7 @@ pub(crate) struct ColdStorageWorker {
     orphans: Orphans,
     orphan_check_due: Instant,
     removed_members: RemovedMembers,
+    voided: VoidedObjects,
     pass_due: Instant,
     /// The recovery key at the last pass. A new one ends the wait for it, and has the store marked at once.
     recovery_key: Option<RecoveryKey>,
@@ -84,6 +86,9 @@ impl BlockingWorker for ColdStorageWorker {
             return Ok(if has_objects { Next::After(LOST_CHECK_INTERVAL) } else { Next::OnChange });
         }
         if Instant::now() >= self.orphan_check_due {
+            if let Err(error) = self.voided.list_again(&self.cold_storage, &mut self.adopted) {
+                self.report(error.to_string());
+            }
             self.orphans.work(&self.cold_storage);
             self.orphan_check_due = Instant::now() + ORPHAN_CHECK_INTERVAL;
         }
@@ -123,6 +128,7 @@ impl ColdStorageWorker {
             orphans: Orphans::default(),
             orphan_check_due: Instant::now() + ORPHAN_CHECK_INTERVAL,
             removed_members: RemovedMembers::default(),
+            voided: VoidedObjects::default(),
             pass_due: Instant::now(),
             recovery_key: None,
             backoff: Backoff::doubling(RETRY, PAUSE.1 / 2),
@@ -341,8 +347,10 @@ impl ColdStorageWorker {
         let mut due = Vec::new();
         let mut end = floor;
         for object in control.cold_objects_of(&head.log, class).filter(|object| object.until > floor) {
-            let next = ranges::containing(&dropped, end).map_or(end, |range| range.end);
-            if object.from > next || self.cold_storage.aged_from(object) >= before {
+            let skipped = ranges::subtract(std::slice::from_ref(&(end..object.from.max(end))), &dropped);
+            if may_list_body(&*self.cold_storage.store, head, class, skipped)
+                || self.cold_storage.aged_from(object) >= before
+            {
                 break;
             }
             end = object.until;
