@@ -283,6 +283,13 @@ impl Cluster {
         cluster
     }
 
+    /// Both [`Cluster::asking_members`] and [`Cluster::with_clock`].
+    pub fn asking_members_with_clock(clock: &TestClock, sites: &[(&str, &str)]) -> Cluster {
+        let mut cluster = Cluster { asks_members: true, ..Cluster::with_clock(clock, &[]) };
+        sites.iter().for_each(|(name, settings)| cluster.join_with_settings(name, settings));
+        cluster
+    }
+
     /// Starts a site with a settings file, and lets it join the first site.
     pub fn join_with_settings(&mut self, name: &str, settings: &str) {
         self.join_invited(name, settings, Site::invite);

@@ -1,9 +1,10 @@
 //! Tests that a live tail leaves out no event silently on a node that lacks bodies.
 
 use std::io::{BufRead, BufReader};
+use std::time::Duration;
 
 use serde_json::Value;
-use vigil_tests::{Cluster, Site};
+use vigil_tests::{Cluster, Site, TestClock};
 
 use super::{EDGE, events, wait_for, wait_until_held};
 
@@ -19,7 +20,7 @@ pub(super) fn first_cursor(site: &Site) -> String {
 
 pub(super) fn tail_of(site: &Site, query: &str, parameter: &str) -> impl Iterator<Item = Value> + use<> {
     let request = ureq::get(format!("{}/v1/tail?q={query}&cursors=true&{parameter}", site.node().url));
-    let response = request.config().timeout_global(Some(std::time::Duration::from_secs(60))).build().call();
+    let response = request.config().timeout_global(Some(Duration::from_secs(60))).build().call();
     let lines = BufReader::new(response.expect("the tail opens").into_body().into_reader()).lines();
     lines.map_while(Result::ok).filter_map(|line| serde_json::from_str(&line).ok())
 }
@@ -56,13 +57,31 @@ fn a_tail_resumes_with_the_events_that_a_small_node_has_dropped_meanwhile() {
 }
 
 #[test]
-fn a_gap_is_reported_once_although_the_events_before_it_are_sent_in_parts() {
+fn a_tail_waits_for_a_holder_that_restarts() {
     let mut cluster = Cluster::asking_members(&[("full", ""), ("edge", EDGE)]);
+    let cursor = first_cursor(&cluster.sites[1]);
+    cluster.sites[1].client().ingest(&events(0..4));
+    cluster.sites[0].client().ingest(&events(4..8));
+    wait_for(&cluster, 8);
+    cluster.sites[0].stop();
+
+    let lines = tail(&cluster.sites[1], &format!("cursor={cursor}"));
+    let mut numbers = lines.filter_map(|line| line["n"].as_u64().or(line["_skipped"].as_u64()));
+    assert_eq!(numbers.next(), Some(3));
+    cluster.sites[0].start();
+    assert_eq!(numbers.next(), Some(7));
+}
+
+#[test]
+fn a_gap_is_reported_once_although_the_events_before_it_are_sent_in_parts() {
+    let clock = TestClock::start();
+    let mut cluster = Cluster::asking_members_with_clock(&clock, &[("full", ""), ("edge", EDGE)]);
     let cursor = first_cursor(&cluster.sites[1]);
     cluster.sites[1].client().ingest(&events(0..200));
     cluster.sites[0].client().ingest(&events(200..208));
     wait_for(&cluster, 208);
     cluster.sites[0].stop();
+    clock.advance(Duration::from_secs(60));
 
     let widened = format!("*%7Cformat+'{}'+as+wide", "%3Cmessage%3E".repeat(1_000));
     let lines = tail_of(&cluster.sites[1], &widened, &format!("cursor={cursor}"));

@@ -10,12 +10,12 @@ use std::time::Duration;
 use vigil_backend::{Absence, Obstacle, QueryFailure, TailBatch, TailEntry, TailOrder, TailStep};
 use vigil_crdt::StoreError;
 use vigil_index::Supervisor;
-use vigil_model::Class;
+use vigil_model::{Class, Timestamp};
 use vigil_query::PermittedQuery;
 
 use super::queries::Queries;
 use crate::base::follower::LogFollower;
-use crate::base::wait;
+use crate::base::{clock, wait};
 use crate::crdt::signed_bodies::{BlockId, ColdReads};
 use crate::index::reader::{Body, Reading, Want};
 use crate::index::remote::Share;
@@ -23,12 +23,15 @@ use crate::index::remote::Share;
 /// How often the holders are asked for a block, and the pause in between. A header may be faster than its body.
 const ATTEMPTS: usize = 4;
 const PAUSE: Duration = Duration::from_millis(250);
+/// A tail waits at an unreachable block until it is this old, so a restart of its holder or of this node leaves no gap.
+const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A new block that has a body of the tail's class.
 struct NewBody {
     block: BlockId,
     local_seq: u64,
     events: u32,
+    sealed: Timestamp,
 }
 
 /// The blocks of one step.
@@ -70,7 +73,14 @@ impl Queries {
         }
 
         let mut step = TailStep { local_seq: new.local_seq, skipped: new.pruned, ..TailStep::default() };
-        for NewBody { block: (log, seq), local_seq, events } in new.bodies {
+        // In the other order, a step without progress would mean that the tail has caught up.
+        let can_wait = order == TailOrder::Headers && new.pruned == 0;
+        let recent = clock::now().minus(PATIENCE)..clock::now().plus(PATIENCE);
+        for NewBody { block: (log, seq), local_seq, events, sealed } in new.bodies {
+            if can_wait && awaited.contains(&log, seq) && recent.contains(&sealed) {
+                step.local_seq = local_seq - 1;
+                break;
+            }
             match bodies.remove(&(log, seq)) {
                 Some(Body::Records(records) | Body::Signed(_, records)) => {
                     step.batches.push(TailBatch { log, seq, class, local_seq, before: 0, records });
@@ -118,7 +128,12 @@ impl Queries {
             };
             let Some(listed) = header.bodies.iter().find(|body| body.class == class) else { continue };
             total += listed.raw_len as usize;
-            bodies.push(NewBody { block: (header.log, header.seq), local_seq, events: listed.count });
+            bodies.push(NewBody {
+                block: (header.log, header.seq),
+                local_seq,
+                events: listed.count,
+                sealed: header.sealed.time(),
+            });
         }
         Ok(NewBlocks { bodies, local_seq, pruned })
     }
