@@ -8,7 +8,8 @@ use crate::remote::failures::{freeze, signal};
 
 /// From now back to about the year 2001.
 const LONG_AGO_S: i64 = -25 * 365 * 86_400;
-const COUNT: &str = "* | stats count() as n";
+pub(crate) const EXPIRY: &str = "retention: {grace: 0s, logs: {age: 30d}, traces: {age: 10s}}";
+pub(crate) const COUNT: &str = "* | stats count() as n";
 
 fn name(site: &Site) -> String {
     site.cluster().expect("it runs")["name"].as_str().expect("a name").to_owned()
@@ -41,7 +42,7 @@ fn add_ballast(site: &Site) {
 
 /// Sends events of long ago that expire, each in a block of its own between others that are kept. There are more such gaps
 /// than gossip reports. A short age for another class makes retention run often.
-fn send_expiring_between_kept(site: &Site, kept_offset_s: i64) {
+pub(crate) fn send_expiring_between_kept(site: &Site, kept_offset_s: i64) {
     // The author marks its first expiry at once, and later ones only after an hour.
     for rounds in [0..1, 1..12] {
         for round in rounds.clone() {
@@ -54,8 +55,7 @@ fn send_expiring_between_kept(site: &Site, kept_offset_s: i64) {
 
 #[test]
 fn events_that_expire_before_their_neighbours_leave_no_copy_missing() {
-    let retention = "retention: {grace: 0s, logs: {age: 30d}, traces: {age: 10s}}";
-    let cluster = Cluster::with_clock(&TestClock::start(), &["a", "b", "c"].map(|name| (name, retention)));
+    let cluster = Cluster::with_clock(&TestClock::start(), &["a", "b", "c"].map(|name| (name, EXPIRY)));
     cluster.place("logs", 2);
     let a = &cluster.sites[0];
     send_expiring_between_kept(a, 0);
@@ -173,7 +173,10 @@ fn the_last_holder_is_removed_only_with_now_and_its_loss_can_be_accepted() {
     let url = &left.node().url;
     let subscribed = run(&["subscribe", "all", "*", "--from-start", "--limit", "7", "--json", "--url", url]);
     assert_eq!(subscribed.status.code(), Some(6), "a subscription passes the loss: {subscribed:?}");
-    assert!(String::from_utf8_lossy(&subscribed.stderr).contains("a gap of up to 100 events"), "{subscribed:?}");
+    assert!(
+        String::from_utf8_lossy(&subscribed.stderr).contains("up to 100 events: events of a are lost"),
+        "{subscribed:?}"
+    );
     assert_ne!(left.doctor("remote queries")["verdict"], "warning");
 }
 

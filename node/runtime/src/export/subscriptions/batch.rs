@@ -33,23 +33,35 @@ impl Batch {
         self.events.push(row);
     }
 
-    /// Adds to the gap of this reason and author.
-    pub(super) fn add_gap(&mut self, reason: GapReason, author: &str, events: Option<u64>) {
-        if let Some(gap) = self.gaps.iter_mut().find(|gap| gap.reason == reason && gap.author == author) {
-            gap.events = gap.events.zip(events).map(|(earlier, more)| earlier + more);
-            return;
-        }
-        let fate = match reason {
-            GapReason::Deleted => "were deleted by retention or a size limit before they were read",
-            GapReason::Archived => "are in cold storage, which this node cannot read (archive.to)",
-            GapReason::Elsewhere => "are only on other members, which this node does not ask (query.remote)",
-            GapReason::Malformed | GapReason::Other(_) => "cannot be decoded",
+    /// Adds to the gap of this cause and author.
+    pub(super) fn add_gap(&mut self, cause: GapCause, author: &str, events: Option<u64>) {
+        let (reason, fate) = match cause {
+            GapCause::Deleted => {
+                (GapReason::Deleted, "were deleted by retention or a size limit before they were read")
+            }
+            GapCause::Lost => (GapReason::Deleted, "are lost: no member has a copy that counts"),
+            GapCause::Archived => {
+                (GapReason::Archived, "are in cold storage, which this node cannot read (archive.to)")
+            }
+            GapCause::Elsewhere => {
+                (GapReason::Elsewhere, "are only on other members, which this node does not ask (query.remote)")
+            }
+            GapCause::Malformed => (GapReason::Malformed, "cannot be decoded"),
         };
-        self.gaps.push(Gap {
-            message: format!("events of {author} {fate}"),
-            reason,
-            author: author.to_owned(),
-            events,
-        });
+        let message = format!("events of {author} {fate}");
+        match self.gaps.iter_mut().find(|gap| gap.message == message) {
+            Some(gap) => gap.events = gap.events.zip(events).map(|(earlier, more)| earlier + more),
+            None => self.gaps.push(Gap { message, reason, author: author.to_owned(), events }),
+        }
     }
+}
+
+/// Why events are not delivered. Released clients know no [`GapReason`] for a loss, so only its message differs.
+#[derive(Clone, Copy)]
+pub(super) enum GapCause {
+    Deleted,
+    Lost,
+    Archived,
+    Elsewhere,
+    Malformed,
 }

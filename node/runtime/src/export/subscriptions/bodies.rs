@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use vigil_backend::subscriptions::GapReason;
 use vigil_backend::{Absence, Obstacle};
 use vigil_model::{LogId, Records};
 use vigil_query::PermittedQuery;
 
 use super::FeedError;
+use super::batch::GapCause;
 use crate::index::reader::{self, Reading};
 
 /// The state of a block's body.
@@ -18,7 +18,7 @@ pub(super) enum Body {
     /// It may still exist, and is tried again later.
     Delayed(Absence),
     /// It will never be delivered. The number of its records is unknown if the header is pruned.
-    Gone(GapReason, Option<u64>),
+    Gone(GapCause, Option<u64>),
 }
 
 /// The bodies of one log.
@@ -38,10 +38,11 @@ impl Bodies<'_, '_> {
             reader::Body::Absent(absence) => absence,
         };
         let reason = match absence {
-            Absence::Expired | Absence::Erased | Absence::Lost => GapReason::Deleted,
+            Absence::Expired | Absence::Erased => GapCause::Deleted,
+            Absence::Lost => GapCause::Lost,
             // Only a change of this node's settings would end these.
-            Absence::Unreachable(Obstacle::MembersNotAsked) => GapReason::Elsewhere,
-            Absence::Unreachable(Obstacle::ColdStorageNotRead) => GapReason::Archived,
+            Absence::Unreachable(Obstacle::MembersNotAsked) => GapCause::Elsewhere,
+            Absence::Unreachable(Obstacle::ColdStorageNotRead) => GapCause::Archived,
             Absence::Unreachable(_) | Absence::Unknown => return Ok(Body::Delayed(absence)),
         };
         Ok(Body::Gone(reason, self.reading.listed_records((log, seq)).map(u64::from)))

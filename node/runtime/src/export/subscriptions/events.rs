@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use vigil_backend::Absence;
-use vigil_backend::subscriptions::GapReason;
 use vigil_crdt::LogExtent;
 use vigil_crdt::control::Control;
 use vigil_model::ranges::{self, Ranges};
@@ -12,6 +11,7 @@ use vigil_model::{BlockRef, Class, EventId, NodeId, Record, Records, Timestamp};
 use vigil_query::TimeRange;
 use vigil_subscriptions::Position;
 
+use super::batch::GapCause;
 use super::bodies::{Bodies, Body};
 use super::samples::Definitions;
 use super::selection::Selection;
@@ -256,7 +256,7 @@ impl EventReader {
                 Err(cause) => return Ok(Examined::Delayed(Some(cause))),
             };
             let malformed = numbering.series.each_row(records, &TimeRange::ALL, &mut offer);
-            if let Some(reason) = numbering.gap.clone().or((malformed > 0).then_some(GapReason::Malformed)) {
+            if let Some(reason) = numbering.gap.or((malformed > 0).then_some(GapCause::Malformed)) {
                 read.batch.add_gap(reason, author, None);
             }
         } else {

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use vigil_backend::Absence;
-use vigil_backend::subscriptions::GapReason;
 use vigil_metrics::rows::{self, LabelFilter, WantedSeries};
 use vigil_model::{LogId, Records};
 use vigil_node::HiddenEvents;
 
 use super::FeedError;
+use super::batch::GapCause;
 use super::bodies::{Bodies, Body};
 use crate::base::limits::SAMPLE_DEFINITIONS_BYTES_MAX;
 use crate::index::search::queries::Queries;
@@ -30,7 +30,7 @@ pub(super) struct Numbering {
     read_until: u64,
     pub(super) series: WantedSeries,
     /// Why some definitions are lost, and their samples with them.
-    pub(super) gap: Option<GapReason>,
+    pub(super) gap: Option<GapCause>,
 }
 
 impl Definitions {

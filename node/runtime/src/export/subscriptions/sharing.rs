@@ -175,12 +175,8 @@ impl Subscriptions {
         Ok(())
     }
 
-    /// A member of an earlier release counts as told. It restarts for its upgrade, and is then told again.
     async fn send(&self, member: NodeId, news: News) -> Result<(), CallError> {
-        match self.call(member, &Request::Tell(Box::new(news))).await {
-            Ok(_) | Err(CallError::Unsupported) => Ok(()),
-            Err(error) => Err(error),
-        }
+        self.call(member, &Request::Tell(Box::new(news))).await.map(drop)
     }
 
     /// Returns the connected member that has lent a batch, unless that was this node.
