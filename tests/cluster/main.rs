@@ -5,18 +5,19 @@ mod archive;
 mod backup;
 mod backup_set;
 mod catch_up;
+mod chaos;
 mod cloned_node;
 mod cold_departures;
 mod cold_races;
 mod complete;
 mod copies;
-mod crash;
 mod cut_logs;
 mod damaged_files;
 mod doctor;
 mod documents;
 mod durable;
 mod edge;
+mod expiry;
 mod fleet;
 mod full;
 mod idle;
@@ -26,7 +27,6 @@ mod late_blocks;
 mod lost_end;
 mod merging;
 mod ninety_days;
-mod partition;
 mod placement;
 mod pruning;
 mod refusals;
@@ -39,12 +39,6 @@ mod schedules;
 mod shared_secret;
 mod tickets;
 mod unequal;
-
-/// Returns the duration of a test: `usual` seconds, or what `cargo xtask soak` sets.
-fn soak(usual: u64) -> std::time::Duration {
-    let asked = std::env::var("VIGIL_SOAK_SECONDS").ok().and_then(|seconds| seconds.parse().ok());
-    std::time::Duration::from_secs(asked.unwrap_or(usual))
-}
 
 /// Waits until a site refuses to be ready because it waits to join, for a reason that contains `reason`.
 fn wait_refusing(site: &vigil_tests::Site, reason: &str) {

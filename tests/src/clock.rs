@@ -22,6 +22,13 @@ impl TestClock {
         clock
     }
 
+    /// Returns a clock that shows the same time, and jumps by itself.
+    pub fn split_off(&self) -> TestClock {
+        let clock = TestClock::start();
+        clock.advance(*self.offset.lock().expect("no jump has panicked"));
+        clock
+    }
+
     /// Jumps by whole seconds. Every later request sees the new time.
     pub fn advance(&self, time: Duration) {
         let mut offset = self.offset.lock().expect("no jump has panicked");

@@ -36,7 +36,7 @@ Usage: cargo xtask <verb> [options]
   test     Everything: check, simulations, the tests of the whole workspace; or quickly one crate's tests
   sim      Simulate nodes under a virtual clock with a failing disk, seed by seed
   bench    Benchmark a node against the project's performance targets
-  soak     Partition real nodes under load, and kill one repeatedly, for ten minutes each
+  soak     Run real nodes under load through random faults, for ten minutes
   fuzz     Run coverage-guided fuzzing on the parsers
   dist     Build the files of a release: tarball, Debian package, image, wheel, SBOM
   golden   Update the expected output inside tests, and list the changed files

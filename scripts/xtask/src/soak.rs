@@ -1,26 +1,29 @@
-//! `cargo xtask soak`: checks that real nodes converge after a long partition under load, and after many crashes.
+//! `cargo xtask soak`: runs the chaos test for longer, and with another seed.
 
 use crate::args::Args;
 use crate::error::Error;
 use crate::{cargo, snapshot};
 
 pub(crate) const HELP: &str = "\
-Runs the partition and crash tests of tests/cluster for longer than the test command does.
+Runs the chaos test of tests/cluster for longer than the test command does, and with another seed.
 
-Usage: cargo xtask soak [--seconds N]
+Usage: cargo xtask soak [--seconds N] [--seed N]
 
-  --seconds N   how long the partition lasts, and how long a node is killed repeatedly [default: 600]
+  --seconds N   how long new rounds of all faults begin, up to 1800 [default: 600]
+  --seed N      decides the order of the faults and whom they hit [default: a new one]
 ";
 
-/// Runs both tests. The test command runs them only for a minute and for a few rounds.
+/// The test counts its batches with one query, whose rows are limited.
+const SECONDS_MAX: u64 = 1_800;
+
 pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
-    let seconds: u64 = args.number("--seconds")?.unwrap_or(600);
+    let seconds: u64 = args.number("--seconds")?.unwrap_or(600).min(SECONDS_MAX);
+    let seed: u64 = args.number("--seed")?.unwrap_or_else(|| std::process::id().into());
     args.finish()?;
     let _snapshot = snapshot::enter()?;
     let vigil = cargo::build_binary("vigil")?;
-    let tests = ["partition::", "crash::nothing_acknowledged"];
     let mut command = cargo::cargo();
-    command.args(["test", "--release", "--workspace", "--test", "cluster", "--"]).args(tests);
-    command.args(["--test-threads=1", "--nocapture"]).env("VIGIL_SOAK_SECONDS", seconds.to_string());
+    command.args(["test", "--release", "--workspace", "--test", "cluster", "--", "chaos::", "--nocapture"]);
+    command.env("VIGIL_SOAK_SEED", seed.to_string()).env("VIGIL_SOAK_SECONDS", seconds.to_string());
     cargo::succeeds(command.env("VIGIL_BIN", vigil))
 }
