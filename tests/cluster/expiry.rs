@@ -13,24 +13,31 @@ const KEPT: u64 = 12;
 
 fn with_cold_storage(folder: &Path) -> String {
     let folder = folder.display();
-    format!("{EXPIRY}\narchive: {{to: 'file://{folder}', classes: [logs], after: 1s, keep_local: 1s, query: always}}")
+    format!(
+        "{EXPIRY}\narchive: {{to: 'file://{folder}', classes: [logs], after: 1800s, keep_local: 1800s, query: always}}"
+    )
 }
 
 fn whole_count(site: &Site) -> Value {
     site.whole_answer("/v1/query", &[("q", COUNT)])["rows"][0]["n"].clone()
 }
 
+/// It takes less than the hour after which an author marks what has expired.
+fn move_to_cold_storage(cluster: &Cluster, clock: &TestClock) {
+    clock.advance(Duration::from_secs(40 * 60));
+    cluster.running().for_each(|site| site.hurry("its disk is empty", |site| site.records_here("logs") == 0));
+}
+
 #[test]
-fn answers_are_complete_after_the_neighbours_were_handed_over_and_moved_to_cold_storage() {
+fn answers_are_complete_after_the_neighbours_have_moved_to_cold_storage() {
     let cold = tempfile::tempdir().unwrap();
-    let mut cluster =
-        Cluster::asking_members_with_clock(&TestClock::start(), &["a", "b", "c"].map(|name| (name, EXPIRY)));
-    send_expiring_between_kept(&cluster.sites[0], 0);
-    cluster.wait_records("logs", 3 * KEPT);
+    let settings = with_cold_storage(cold.path());
+    let clock = TestClock::start();
+    let cluster = Cluster::asking_members_with_clock(&clock, &["a", "b", "c"].map(|name| (name, settings.as_str())));
     cluster.place("logs", 2);
+    send_expiring_between_kept(&cluster.sites[0], 0);
     cluster.wait_records("logs", 2 * KEPT);
-    cluster.sites.iter_mut().for_each(|site| site.restart_with_settings(&with_cold_storage(cold.path())));
-    cluster.wait_records("logs", 0);
+    move_to_cold_storage(&cluster, &clock);
     cluster.running().for_each(|site| assert_eq!(whole_count(site), KEPT));
 }
 
@@ -38,12 +45,11 @@ fn answers_are_complete_after_the_neighbours_were_handed_over_and_moved_to_cold_
 fn a_new_member_does_not_wait_for_the_objects_of_a_removed_author() {
     let cold = tempfile::tempdir().unwrap();
     let settings = with_cold_storage(cold.path());
-    let mut cluster = Cluster::asking_members_with_clock(&TestClock::start(), &[("a", &settings)]);
-    // Its events expire before it uploads their neighbours.
-    cluster.join_with_settings("b", &settings.replace(": 1s", ": 1h"));
+    let clock = TestClock::start();
+    let mut cluster = Cluster::asking_members_with_clock(&clock, &[("a", &settings), ("b", &settings)]);
     send_expiring_between_kept(&cluster.sites[1], 0);
-    cluster.sites[1].restart_with_settings(&settings);
-    cluster.wait_records("logs", 0);
+    cluster.wait_records("logs", 2 * KEPT);
+    move_to_cold_storage(&cluster, &clock);
     assert_eq!(cluster.sites[0].delete("/v1/peers/b").0, 200);
     cluster.sites.remove(1);
 
