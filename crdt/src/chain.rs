@@ -130,10 +130,20 @@ impl ChainState {
         self.sealed = sealed;
     }
 
-    /// Appends pruned headers.
+    /// Passes over the waived blocks that precede a received header, unless they are all here or others are missing
+    /// before them. The header then checks the result.
+    pub fn skip(&mut self, waived: Option<&Summary>) {
+        if let Some(summary) = waived.filter(|summary| summary.seqs.contains(&self.next_seq)) {
+            self.push_summary(summary);
+        }
+    }
+
+    /// Appends the rest of a run of pruned headers.
     pub fn push_summary(&mut self, summary: &Summary) {
-        assert_eq!(self.next_seq, summary.seqs.start, "a summary continues the chain");
-        for (seqs, root) in summary.subtrees() {
+        assert!(summary.seqs.contains(&self.next_seq), "a summary continues the chain");
+        for (seqs, root) in summary.subtrees().iter().filter(|(seqs, _)| seqs.end > self.next_seq) {
+            // The first subtree may include headers that are here.
+            self.peaks.truncate(seqs.start);
             self.peaks.append_subtree(*root, seqs.end - seqs.start);
         }
         self.next_seq = summary.seqs.end;

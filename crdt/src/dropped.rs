@@ -78,6 +78,14 @@ impl Dropped {
         !seqs.is_empty() && (seqs.start < self.floor || !ranges::overlapping(&self.above, seqs).is_empty())
     }
 
+    /// Returns the first deleted seq within `seqs`.
+    pub(crate) fn first_within(&self, seqs: &Range<u64>) -> Option<u64> {
+        if self.contains(seqs.start) {
+            return Some(seqs.start);
+        }
+        ranges::overlapping(&self.above, seqs).first().map(|range| range.start)
+    }
+
     /// Returns all deleted seqs.
     pub fn ranges(&self) -> Ranges {
         let prefix = (self.floor > 0).then_some(0..self.floor);

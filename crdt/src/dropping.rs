@@ -73,7 +73,7 @@ impl<E: Engine> KeyedStore<E> {
         }
         let mut dropped = row.dropped.get(&class).cloned().unwrap_or_default();
         let new = ranges::subtract(std::slice::from_ref(&(seqs.start..end)), &dropped.above);
-        for seq in new.iter().flat_map(Clone::clone) {
+        for seq in ranges::subtract(&new, &self.pruned(number).ranges()).into_iter().flatten() {
             self.account_for(&mut row, BodyRef { block: BlockRef { log: number, seq }, class }, &mut dropped);
         }
         dropped.add(&new, Deletion::Early);

@@ -28,6 +28,7 @@ pub mod archive;
 pub mod audit;
 pub mod body;
 pub mod chain;
+pub mod compaction;
 pub mod control;
 pub mod engine;
 pub mod memory;
@@ -43,7 +44,7 @@ pub mod transfer;
 pub use dropped::{Deletion, Dropped};
 pub use error::{BlockError, PartError};
 pub use missing::Missing;
-pub use pruning::{PrunedHeaders, Summary};
+pub use pruning::{Prunable, PrunedHeaders, Summary, Waiver};
 pub use reopening::Reopened;
 pub use store::{
     BlockEntry, Cleared, Commit, CommitBackfill, CommitBlock, CommitError, EncodedBody, IdempotencyKey, IdempotencyRow,

@@ -73,6 +73,12 @@ pub const ARCHIVE_SEQ_MAX: u64 = 1 << 56;
 pub const SUMMARIES_MAX: usize = 16_384;
 /// Fewer consecutive headers are not worth a summary.
 pub const PRUNE_RUN_MIN: u64 = 16;
+/// The same for a waiver. It is lower, because a quiet node writes few blocks between two checkpoints.
+pub const WAIVER_RUN_MIN: u64 = 4;
+/// Upper bound for the seqs in a waiver; practically unreachable.
+pub const WAIVER_SEQ_MAX: u64 = 1 << 40;
+/// Waivers in one control record.
+pub const WAIVERS_PER_RECORD_MAX: usize = 512;
 /// The newest headers of a log are never pruned.
 pub const PRUNE_NEWEST_KEPT: u64 = 8;
 /// Rows that pruning reads while other writes wait.
@@ -113,4 +119,8 @@ const _: () = assert!(
     CONTROL_SEEN_MAX * 58 + DOCUMENTS_BYTES_MAX + DOCUMENTS_MAX * (DOCUMENT_NAME_BYTES_MAX + 8) + 16 * 1024
         <= RECORD_BYTES_MAX,
     "changes with all lists full are one record"
+);
+const _: () = assert!(
+    CONTROL_SEEN_MAX * 58 + WAIVERS_PER_RECORD_MAX * crate::Waiver::BYTES + 16 * 1024 <= RECORD_BYTES_MAX,
+    "waivers with both lists full are one record"
 );

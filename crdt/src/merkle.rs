@@ -94,6 +94,15 @@ impl Peaks {
         assert_eq!(self.peaks.len() as u32, self.count.count_ones(), "one peak for every set bit of the count");
     }
 
+    /// Removes the subtrees from leaf `count` on, where one of them must begin.
+    pub(crate) fn truncate(&mut self, count: u64) {
+        while self.count > count {
+            self.peaks.pop();
+            self.count -= 1 << self.count.trailing_zeros();
+        }
+        assert_eq!(self.count, count, "a subtree begins there");
+    }
+
     /// The root over all leaves so far.
     pub fn root(&self) -> Hash {
         let folded = self.peaks.iter().rev().copied().reduce(|right, left| node(&left, &right));

@@ -45,6 +45,13 @@ impl Missing {
         }
     }
 
+    /// Records the next blocks of the log, which have no body of the class.
+    pub fn skip(&mut self, class: Class, seqs: Range<u64>) {
+        if let Some(open) = self.of_mut(class).last_mut().filter(|open| open.end == seqs.start) {
+            open.end = seqs.end;
+        }
+    }
+
     /// Returns the missing range that contains `seq`, if any.
     pub fn range(&self, class: Class, seq: u64) -> Option<Range<u64>> {
         ranges::containing(self.of(class), seq).cloned()

@@ -2,7 +2,7 @@
 //!
 //! A commit is one atomic write, in this order:
 //!
-//! 1. For each block: its bodies, header and `arrival` row.
+//! 1. For each block: the summary of waived blocks before it, its bodies, header and `arrival` row.
 //! 2. For each backfill: its bodies and its `fills` and `arrival` rows.
 //! 3. The changed log ends, the receipts, and finally `committed`.
 
@@ -108,6 +108,7 @@ pub(crate) struct Plan<'a> {
     pub(crate) ops: Vec<Op<'a>>,
     touched: BTreeMap<LogNumber, LogRow>,
     named: BTreeMap<LogId, LogNumber>,
+    summaries: Vec<(LogNumber, Summary)>,
     local_seq: u64,
 }
 
@@ -115,7 +116,13 @@ impl<'a> Plan<'a> {
     /// Plans a commit. Asserts that local sequence numbers are contiguous and that every header links.
     pub(crate) fn of(state: &State, stored: &dyn Stored, commit: &'a Commit) -> Plan<'a> {
         let ops = Vec::with_capacity(4 * (commit.blocks.len() + commit.backfills.len()) + commit.idempotency.len() + 2);
-        let mut plan = Plan { ops, touched: BTreeMap::new(), named: BTreeMap::new(), local_seq: state.local_seq };
+        let mut plan = Plan {
+            ops,
+            touched: BTreeMap::new(),
+            named: BTreeMap::new(),
+            summaries: Vec::new(),
+            local_seq: state.local_seq,
+        };
         let mut listed = Listed { state, stored, blocks: &commit.blocks, last: None };
         let mut blocks = commit.blocks.iter().peekable();
         let mut backfills = commit.backfills.iter().peekable();
@@ -137,6 +144,7 @@ impl<'a> Plan<'a> {
 
     fn add(&mut self, state: &State, block: &'a CommitBlock) {
         let number = self.number(state, &block.header.header.log);
+        self.add_summary(state, number, block);
         let row = self.row(state, number, block.header.header.log);
         if let Err(error) = row.chain.check_link(&block.header) {
             panic!("a block is checked before it is stored: {error}");
@@ -148,6 +156,17 @@ impl<'a> Plan<'a> {
         }
         self.mark_erased(number, &block.bodies);
         self.put_block(number, block);
+    }
+
+    /// Stores the part of a block's summary that the log does not have.
+    fn add_summary(&mut self, state: &State, number: LogNumber, block: &CommitBlock) {
+        let Some(waived) = &block.waived else { return };
+        let row = self.row(state, number, block.header.header.log);
+        let Some(summary) = waived.rest_from(row.chain.next_seq()) else { return };
+        row.chain.push_summary(&summary);
+        row.note_pruned(&summary.seqs);
+        self.ops.extend(rows::pruned::summary_rows(number, &summary));
+        self.summaries.push((number, summary));
     }
 
     /// Marks the classes with erased records, because recounting them needs more than the headers.
@@ -249,6 +268,9 @@ impl<'a> Plan<'a> {
     /// Updates the in-memory state after the write.
     pub(crate) fn apply(self, state: &mut State) {
         self.touched.into_iter().for_each(|(number, row)| state.insert(number, row));
+        for (number, summary) in self.summaries {
+            state.pruned.entry(number).or_default().insert(summary);
+        }
         state.local_seq = self.local_seq;
     }
 }
@@ -292,7 +314,13 @@ impl Listed<'_> {
 
     /// The next block before `end` whose header lists a body of `class`.
     fn next_with(&mut self, class: Class, block: BlockRef, log: LogId, end: u64) -> Option<u64> {
-        (block.seq + 1..end).find(|seq| {
+        let pruned = self.state.pruned.get(&block.log).cloned().unwrap_or_default();
+        let stored = self.state.logs.get(&block.log).map_or(0, |row| row.chain.next_seq());
+        let earlier = std::iter::successors(Some(block.seq), |seq| Some(pruned.next_kept(seq + 1)));
+        let headers = self.blocks.iter().map(|block| &block.header.header);
+        let new = headers.filter(|header| header.log == log).map(|header| header.seq);
+        let seqs = earlier.take_while(|seq| *seq < stored).chain(new);
+        seqs.filter(|seq| *seq > block.seq).take_while(|seq| *seq < end).find(|seq| {
             let next = self.of(BlockRef { seq: *seq, ..block }, log);
             next.is_some_and(|listed| listed.has(class))
         })

@@ -10,7 +10,7 @@ use crate::dropped::{Deletion, Dropped};
 use crate::engine::Engine;
 use crate::limits::DROPPED_RANGES_MAX;
 use crate::rows::LogRow;
-use crate::store::{Cleared, CommitError, Retired};
+use crate::store::{Cleared, CommitError, LogStore, Retired};
 use crate::table_store::KeyedStore;
 
 impl<E: Engine> KeyedStore<E> {
@@ -33,7 +33,7 @@ impl<E: Engine> KeyedStore<E> {
 
         // Only bodies that were not deleted before are counted and removed, so repeating a retirement is harmless.
         let mut dropped = before.clone();
-        for seq in new.iter().flat_map(Clone::clone) {
+        for seq in ranges::subtract(&new, &self.pruned(number).ranges()).into_iter().flatten() {
             self.account_for(&mut row, BodyRef { block: BlockRef { log: number, seq }, class }, &mut dropped);
         }
         dropped.add(&seqs, deletion);
@@ -63,11 +63,10 @@ impl<E: Engine> KeyedStore<E> {
     fn next_listed(&self, log: LogNumber, row: &LogRow, class: Class, from: u64) -> u64 {
         let Some(range) = row.missing.range(class, from) else { return from };
         let lists = |seq: &u64| {
-            let block = BlockRef { log, seq: *seq };
-            let header = self.readable_header(block);
-            header.map_or_else(|| !self.state.read().is_pruned(block), |signed| signed.header.body(class).is_some())
+            let header = self.readable_header(BlockRef { log, seq: *seq });
+            header.is_none_or(|signed| signed.header.body(class).is_some())
         };
-        (from..range.end).find(lists).unwrap_or(range.end)
+        self.pruned(log).kept(from..range.end).into_iter().flatten().find(lists).unwrap_or(range.end)
     }
 }
 

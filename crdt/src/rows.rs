@@ -1,6 +1,6 @@
 //! The encoding of keys and rows, shared by all stores.
 //!
-//! This is store format 8. The layout is the same in memory and in RocksDB, where each table is a column family.
+//! This is store format 9. The layout is the same in memory and in RocksDB, where each table is a column family.
 //! Numbers in keys are big-endian, so that byte order equals numeric order; numbers in rows are little-endian. Every
 //! row except a body starts with a checksum: the first 8 bytes of the BLAKE3 hash of `table name ‖ key ‖ row`. This
 //! also detects a row under the wrong key.
@@ -76,14 +76,16 @@
 //! A run of pruned headers has no rows in `headers`. Its summary is stored twice: in `meta` under `pruned` ‖ log number
 //! u32 ‖ first seq u64, and in `frontier` under the same key without the prefix. The row is: the seq after the last, u64 ‖
 //! hash of the last header 32 ‖ its seal time u64 ‖ the roots of the largest complete subtrees that cover the run, from
-//! the left, 32 each.
+//! the left, 32 each. With a waiver, the row begins with 0, u64 ‖ the waiver 160 ‖ the first seq of the first subtree,
+//! u64, and the run has no rows in `body_control` either.
 //!
 //! Consecutive `arrival` rows of pruned blocks are replaced by one, under the last of their numbers: the first of them,
 //! u64 ‖ the `headers` key of some pruned block. Its checksum covers the key followed by `gap`. Their `fills` rows go too.
 //!
 //! # Older formats
 //!
-//! - Format 7: no pruned headers. An older version must not open format 8: it would take them for damaged ones.
+//! - Format 8: no waivers. An older version must not open format 9: it would take their summaries for damaged ones.
+//! - Format 7: also no pruned headers. An older version must not open format 8: it would take them for damaged ones.
 //! - Format 6: also, a pack is one piece in one row. An older version must not open format 7: it would take the new packs for
 //!   damaged bodies.
 //! - Format 5: also, only prefixes are dropped, and a `dropped` row ends before the flag. An older version must not open
@@ -98,10 +100,11 @@
 //!   and leaves header rows unchanged.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use vigil_model::{
     BlockRef, Class, ClassSet, ClusterId, Epoch, Hash, Hlc, LogId, LogNumber, NodeId, PreviousEpoch, Reader,
-    SignedHeader, Timestamp,
+    SignedHeader, Timestamp, ranges,
 };
 
 use crate::chain::ChainState;
@@ -110,6 +113,7 @@ use crate::engine::Table;
 use crate::error::HeaderRowError;
 use crate::merkle::Peaks;
 use crate::missing::Missing;
+use crate::pruning::PrunedHeaders;
 use crate::store::{BlockEntry, IdempotencyRow, LogHead, PlacedBlock};
 use crate::stored::checksum;
 
@@ -258,9 +262,11 @@ impl LogRow {
         }
     }
 
-    pub(crate) fn extent(&self, number: LogNumber, class: Class) -> crate::LogExtent {
+    pub(crate) fn extent(&self, number: LogNumber, class: Class, pruned: Option<&PrunedHeaders>) -> crate::LogExtent {
         let dropped = self.dropped.get(&class).map(crate::Dropped::ranges).unwrap_or_default();
-        let absent = vigil_model::ranges::union(&dropped, &self.missing.ranges()[usize::from(class.number())]);
+        let missing = &self.missing.ranges()[usize::from(class.number())];
+        let waived = pruned.filter(|_| !missing.is_empty()).map(PrunedHeaders::waived).unwrap_or_default();
+        let absent = ranges::union(&dropped, &ranges::subtract(missing, &waived));
         crate::LogExtent { log: self.chain.log(), number, blocks: self.chain.next_seq(), absent }
     }
 
@@ -292,9 +298,12 @@ impl LogRow {
         self.missing.append(seq, listed(signed), held.union(gone));
     }
 
-    /// Records that the next header is pruned, and so lists no body that is held or missing.
-    pub(crate) fn note_pruned(&mut self, seq: u64) {
-        self.missing.append(seq, ClassSet::NONE, self.dropped_at(seq));
+    /// Records that the next headers are pruned, and so list no body that is held or missing.
+    pub(crate) fn note_pruned(&mut self, seqs: &Range<u64>) {
+        for class in Class::ALL {
+            let first_dropped = self.dropped.get(&class).and_then(|dropped| dropped.first_within(seqs));
+            self.missing.skip(class, seqs.start..first_dropped.unwrap_or(seqs.end));
+        }
     }
 
     fn dropped_at(&self, seq: u64) -> ClassSet {

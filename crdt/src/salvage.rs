@@ -221,11 +221,10 @@ impl<E: Engine> Remains<E> {
         let mut readable_end = 0;
         let mut unreadable = Vec::new();
         let pruned = self.0.pruned(number);
-        for seq in 0.. {
+        for seq in pruned.kept(0..u64::MAX).into_iter().flatten() {
             let block = BlockRef { log: number, seq };
-            if pruned.containing(seq).is_some() {
-                readable_end = seq + 1;
-                continue;
+            if pruned.kept_end(seq) < seq {
+                readable_end = seq;
             }
             match self.header(block)? {
                 Some(header) => {
@@ -412,7 +411,7 @@ impl LogCopy {
             if self.new.chain.next_seq() == summary.seqs.start {
                 self.new.chain.push_summary(summary);
             }
-            summary.seqs.clone().for_each(|seq| self.new.note_pruned(seq));
+            self.new.note_pruned(&summary.seqs);
             self.next = summary.seqs.end;
         }
     }

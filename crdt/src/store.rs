@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
+use std::sync::Arc;
 
 use vigil_columns::BodyData;
 use vigil_model::ranges::{self, Ranges};
@@ -15,12 +16,12 @@ use crate::body::Salts;
 use crate::dropped::{Deletion, Dropped};
 use crate::error::BlockError;
 use crate::merkle::Peaks;
-use crate::pruning::PrunedHeaders;
+use crate::pruning::{Prunable, PrunedHeaders, Summary};
 use crate::stored::Layout;
 
 /// Version of the layout of tables, keys and rows (`rows.rs`). Incremented when an older program would misread
 /// what a newer one wrote. Older stores are upgraded when opened.
-pub const STORE_FORMAT: u32 = 8;
+pub const STORE_FORMAT: u32 = 9;
 
 /// A body in its stored form ([`crate::stored`]). Produced by [`LogStore::encode`], and opaque to callers.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,6 +44,8 @@ pub struct Commit {
 pub struct CommitBlock {
     /// Local sequence number, counted from 1 without gaps.
     pub local_seq: u64,
+    /// Stands for the blocks between the end of the log and this one.
+    pub waived: Option<Arc<Summary>>,
     /// The signed header. The store asserts that it links to the previous one.
     pub header: SignedHeader,
     /// The bodies that arrived with it, sorted by class. The others are missing until a [`CommitBackfill`] supplies them.
@@ -162,7 +165,7 @@ pub struct LogExtent {
     pub number: LogNumber,
     /// The number of blocks.
     pub blocks: u64,
-    /// See [`LogHead::absent_seqs`].
+    /// See [`LogHead::absent_seqs`]. Waived blocks are never missing.
     pub absent: Ranges,
 }
 
@@ -363,15 +366,17 @@ pub trait LogStore: Send + Sync {
         deletion: Deletion,
     ) -> Result<Retired, CommitError>;
 
-    /// Prunes the headers within the ascending ranges of each log whose bodies are all dropped, and returns their number.
-    /// Short runs, the first header of a log and its newest ones stay. Slow; reads and writes continue meanwhile.
+    /// Prunes those of the chosen headers whose events are all dropped, and returns their number. The ranges of a log
+    /// must ascend. Its first header and its newest ones stay. Slow; reads and writes continue meanwhile.
     ///
-    /// The caller must have ensured that other nodes keep these headers: this store can no longer serve them, or receive
-    /// their bodies.
-    fn prune_headers(&self, chosen: &[(LogId, Ranges)], is_stopping: &dyn Fn() -> bool) -> Result<u64, CommitError>;
+    /// This store can then no longer serve these headers, or receive their bodies.
+    fn prune_headers(&self, chosen: &[Prunable], is_stopping: &dyn Fn() -> bool) -> Result<u64, CommitError>;
 
     /// Returns what stands for the pruned headers of a log.
     fn pruned(&self, log: LogNumber) -> PrunedHeaders;
+
+    /// Like [`LogStore::pruned`], for all logs.
+    fn pruned_logs(&self) -> BTreeMap<LogNumber, PrunedHeaders>;
 
     /// Makes the dropped bodies of a class within `seqs` missing, so that they can be backfilled. Those that stay
     /// dropped count as deleted by a rule from then on. Durable on return, and harmless to repeat.

@@ -2,12 +2,12 @@
 //!
 //! Row layout, write order, checks and recovery are implemented here once; an [`Engine`] only stores bytes.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
 use parking_lot::{Mutex, RwLock};
 use vigil_columns::BodyData;
-use vigil_model::ranges::Ranges;
 use vigil_model::{BlockRef, BodyRef, Class, ClassSet, LogId, LogNumber, Records, SignedHeader, Timestamp};
 
 use crate::body::Salts;
@@ -17,7 +17,7 @@ use crate::error::BlockError;
 use crate::error::HeaderRowError;
 use crate::packs::{Merger, PackCache};
 use crate::plan::{Plan, State, Stored};
-use crate::pruning::{Gap, PrunedHeaders};
+use crate::pruning::{Gap, Prunable, PrunedHeaders};
 use crate::recovery;
 use crate::rows::{self, LogRow};
 use crate::store::{
@@ -241,7 +241,8 @@ impl<E: Engine> LogStore for KeyedStore<E> {
     }
 
     fn log_extents(&self, class: Class) -> Vec<LogExtent> {
-        self.state.read().logs.iter().map(|(number, row)| row.extent(*number, class)).collect()
+        let state = self.state.read();
+        state.logs.iter().map(|(number, row)| row.extent(*number, class, state.pruned.get(number))).collect()
     }
 
     fn log_head(&self, log: &LogId) -> Option<LogHead> {
@@ -288,7 +289,7 @@ impl<E: Engine> LogStore for KeyedStore<E> {
         let mut entries = self.read_entries(from.max(1), limit)?;
         let state = self.state.read();
         for BlockEntry { block, bodies, local_seq, .. } in &mut entries {
-            bodies.retain(|(class, _, _)| !state.is_void(*block, *class, *local_seq));
+            bodies.retain(|(class, _, _)| !state.is_void(*block, *class, *local_seq) && !state.is_pruned(*block));
         }
         Ok(entries)
     }
@@ -324,8 +325,12 @@ impl<E: Engine> LogStore for KeyedStore<E> {
         self.retire_ranges(log, class, seqs, deletion)
     }
 
-    fn prune_headers(&self, chosen: &[(LogId, Ranges)], is_stopping: &dyn Fn() -> bool) -> Result<u64, CommitError> {
+    fn prune_headers(&self, chosen: &[Prunable], is_stopping: &dyn Fn() -> bool) -> Result<u64, CommitError> {
         self.prune(chosen, is_stopping)
+    }
+
+    fn pruned_logs(&self) -> BTreeMap<LogNumber, PrunedHeaders> {
+        self.state.read().pruned.clone()
     }
 
     fn pruned(&self, log: LogNumber) -> PrunedHeaders {

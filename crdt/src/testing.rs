@@ -120,7 +120,7 @@ impl TestBlock {
 
     /// Encodes the block with only the bodies of `classes`; the others are missing.
     pub fn pack_some(&self, store: &dyn LogStore, local_seq: u64, classes: ClassSet) -> CommitBlock {
-        CommitBlock { local_seq, header: self.header.clone(), bodies: self.encoded(store, classes) }
+        CommitBlock { local_seq, waived: None, header: self.header.clone(), bodies: self.encoded(store, classes) }
     }
 
     /// Encodes the bodies of `classes` as a backfill.
@@ -141,6 +141,7 @@ pub struct Author {
     key: SigningKey,
     chain: ChainState,
     clock: Timestamp,
+    cluster: ClusterId,
 }
 
 impl Author {
@@ -148,7 +149,12 @@ impl Author {
     pub fn new(node: u8, epoch: u8) -> Author {
         let key = SigningKey::from_bytes(&[node; 32]);
         let log = LogId { node: NodeId(key.verifying_key().to_bytes()), epoch: Epoch([epoch; 16]) };
-        Author { key, chain: ChainState::genesis(log), clock: Timestamp(0) }
+        Author { key, chain: ChainState::genesis(log), clock: Timestamp(0), cluster: CLUSTER }
+    }
+
+    #[must_use]
+    pub fn in_cluster(self, cluster: ClusterId) -> Author {
+        Author { cluster, ..self }
     }
 
     /// Sets the time at which the following blocks are sealed.
@@ -187,7 +193,7 @@ impl Author {
         let digests = bodies.iter().map(|(class, records, seed)| body::digest(*class, records, seed)).collect();
         let bodies = bodies.into_iter().map(|(class, records, seed)| (class, records, Salts::Seed(seed))).collect();
         let sealed = self.chain.sealed().tick(self.clock);
-        let header = self.chain.next_header(CLUSTER, sealed, Hash::ZERO, digests, None).sign(&self.key);
+        let header = self.chain.next_header(self.cluster, sealed, Hash::ZERO, digests, None).sign(&self.key);
         TestBlock { header, bodies }
     }
 

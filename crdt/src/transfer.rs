@@ -1,7 +1,8 @@
 //! The wire encoding of a block, or of some of its bodies.
 //!
 //! ```text
-//! version u8 = 1 │ parts u8: 1 with the header, 0 bodies only
+//! version u8 = 1 │ parts u8: 1 with the header, 0 bodies only, 2 with a summary and the header
+//! summary: first seq u64 │ length u16 │ the summary of the waived blocks before this one, as stored (`rows.rs`)
 //! with:    header length u16 │ header, signature included
 //! without: node 32 │ epoch 16 │ seq u64
 //! bodies u8 │ bodies × { class u8 │ form u8 │ length u32 │ bytes }
@@ -21,7 +22,9 @@
 //! unknown version, class or form, inconsistent lengths and non-minimal varints. Every accepted frame therefore
 //! re-encodes to the same bytes.
 //!
-//! Decoding does not check the header's signature, its link to the previous header or its author's membership.
+//! Decoding checks no signature, and neither the header's link to the previous one nor its author's membership.
+
+use std::sync::Arc;
 
 use vigil_model::limits::{
     BLOCK_RECORDS_MAX, BODY_BYTES_MAX, ENCODED_BODY_BYTES_MAX, HEADER_BYTES_MAX, WIRE_FRAME_BYTES_MAX,
@@ -30,9 +33,12 @@ use vigil_model::{
     Class, ClassSet, Epoch, HeaderError, LogId, NodeId, Reader, Records, SaltSeed, SignedHeader, put_varint,
 };
 
+use crate::Summary;
+
 const VERSION: u8 = 1;
 const WITH_HEADER: u8 = 1;
 const BODIES_ONLY: u8 = 0;
+const WITH_SUMMARY: u8 = 2;
 const ENCODED: u8 = 1;
 const PLAIN: u8 = 2;
 /// Each length of a plain body is at most three bytes of varint.
@@ -72,6 +78,8 @@ pub struct BlockFrame {
     pub seq: u64,
     /// The header: well formed, but its signature is not yet checked.
     pub header: Option<SignedHeader>,
+    /// Stands for the blocks just before the header. It has a waiver for this log, whose signature is not yet checked.
+    pub waived: Option<Arc<Summary>>,
     /// Bodies sorted by class. If there is a header, only bodies that it lists.
     pub bodies: Vec<(Class, WireBody)>,
 }
@@ -98,12 +106,23 @@ const CUT_OFF: FrameError = FrameError::Malformed("cut off");
 impl BlockFrame {
     /// Creates a frame with a header and some of its bodies, sorted by class.
     pub fn block(header: SignedHeader, bodies: Vec<(Class, WireBody)>) -> BlockFrame {
-        BlockFrame { log: header.header.log, seq: header.header.seq, header: Some(header), bodies }
+        BlockFrame { log: header.header.log, seq: header.header.seq, header: Some(header), waived: None, bodies }
     }
 
     /// Creates a backfill frame: bodies, sorted by class, whose header the receiver holds.
     pub fn backfill(log: LogId, seq: u64, bodies: Vec<(Class, WireBody)>) -> BlockFrame {
-        BlockFrame { log, seq, header: None, bodies }
+        BlockFrame { log, seq, header: None, waived: None, bodies }
+    }
+
+    /// Adds the [transferable](crate::PrunedHeaders::transferable) summary that ends at this block, if there is one.
+    #[must_use]
+    pub fn after(self, waived: Option<&Summary>) -> BlockFrame {
+        BlockFrame { waived: waived.cloned().map(Arc::new), ..self }
+    }
+
+    /// Whether it has a summary whose waiver is not signed by the node that it names.
+    pub fn has_forged_waiver(&self) -> bool {
+        self.waived.iter().flat_map(|summary| &summary.waiver).any(|waiver| !waiver.is_authentic())
     }
 
     /// The classes of the bodies in it.
@@ -136,7 +155,13 @@ impl BlockFrame {
         };
         assert_eq!((header.header.log, header.header.seq), (self.log, self.seq), "the header is that of the block");
         assert!(header.bytes().len() <= HEADER_BYTES_MAX, "a header keeps its limits");
-        out.push(WITH_HEADER);
+        out.push(if self.waived.is_some() { WITH_SUMMARY } else { WITH_HEADER });
+        if let Some(summary) = &self.waived {
+            let bytes = summary.encode();
+            out.extend_from_slice(&summary.seqs.start.to_le_bytes());
+            out.extend_from_slice(&(bytes.len() as u16).to_le_bytes());
+            out.extend(bytes);
+        }
         out.extend_from_slice(&(header.bytes().len() as u16).to_le_bytes());
         out.extend_from_slice(header.bytes());
     }
@@ -197,17 +222,33 @@ fn put_plain(out: &mut Vec<u8>, seed: &SaltSeed, records: &Records) {
 
 fn get_place(reader: &mut Reader<'_>) -> Result<BlockFrame, FrameError> {
     match reader.u8().ok_or(CUT_OFF)? {
-        WITH_HEADER => {
-            let length = usize::from(reader.u16().ok_or(CUT_OFF)?);
-            if length > HEADER_BYTES_MAX {
-                return Err(FrameError::Oversized("the header"));
+        WITH_HEADER => get_block(reader),
+        WITH_SUMMARY => {
+            let summary = get_summary(reader).ok_or(FrameError::Malformed("the summary is invalid"))?;
+            let frame = get_block(reader)?;
+            if summary.seqs.end != frame.seq || summary.waiver.as_ref().is_none_or(|waiver| waiver.log != frame.log) {
+                return Err(FrameError::Malformed("the summary has no waiver for the blocks before the header"));
             }
-            let header = SignedHeader::decode(reader.take(length).ok_or(CUT_OFF)?)?;
-            Ok(BlockFrame::block(header, Vec::new()))
+            Ok(frame.after(Some(&summary)))
         }
         BODIES_ONLY => get_backfill(reader).ok_or(CUT_OFF),
         _ => Err(FrameError::Malformed("unknown parts")),
     }
+}
+
+fn get_block(reader: &mut Reader<'_>) -> Result<BlockFrame, FrameError> {
+    let length = usize::from(reader.u16().ok_or(CUT_OFF)?);
+    if length > HEADER_BYTES_MAX {
+        return Err(FrameError::Oversized("the header"));
+    }
+    let header = SignedHeader::decode(reader.take(length).ok_or(CUT_OFF)?)?;
+    Ok(BlockFrame::block(header, Vec::new()))
+}
+
+fn get_summary(reader: &mut Reader<'_>) -> Option<Summary> {
+    let start = reader.u64()?;
+    let length = usize::from(reader.u16()?);
+    Summary::decode(start, Reader(reader.take(length)?))
 }
 
 fn get_backfill(reader: &mut Reader<'_>) -> Option<BlockFrame> {

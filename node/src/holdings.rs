@@ -93,7 +93,11 @@ impl Holdings {
             self.damaged.retain(|(log, class, seq)| (*log, *seq) != (place.log, place.seq) || !place.held.has(*class));
             return None;
         };
-        assert_eq!(place.seq, held.head.map_or(0, |(seq, _)| seq + 1), "a log becomes durable without a gap");
+        let next = held.head.map_or(0, |(seq, _)| seq + 1);
+        if place.seq != next {
+            assert!(place.seq > next && link.waived.is_some(), "a log becomes durable without a gap");
+            Class::ALL.into_iter().for_each(|class| held.missing.skip(class, next..place.seq));
+        }
         held.head = Some((place.seq, link.hash));
         held.cluster = Some(link.cluster);
         held.missing.append(place.seq, link.listed, place.held);

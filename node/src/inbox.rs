@@ -84,8 +84,8 @@ impl Inbox {
             return Ok(());
         }
         let Some(pull) = offer.pull else {
-            // An announcement must have a header.
-            return offer.header.map(drop).ok_or(Unfit::Fault(Fault::Malformed));
+            let is_announcement = offer.header.is_some() && offer.waived.is_none();
+            return if is_announcement { Ok(()) } else { Err(Unfit::Fault(Fault::Malformed)) };
         };
         let pulling = self.pulls.get_mut(&pull).filter(|pulling| pulling.link == offer.link).ok_or(Unfit::Late)?;
         pulling.check(offer)?;
@@ -98,8 +98,8 @@ impl Inbox {
     /// having ended here.
     pub(crate) fn spoil(&mut self, offer: &Offer) {
         if let Some(pulling) = offer.pull.and_then(|pull| self.pulls.get_mut(&pull)) {
-            let first = pulling.spoiled.unwrap_or(offer.seq);
-            pulling.spoiled = Some(first.min(offer.seq));
+            let first = pulling.spoiled.unwrap_or(offer.first());
+            pulling.spoiled = Some(first.min(offer.first()));
         }
     }
 
@@ -150,12 +150,12 @@ impl Inbox {
 impl Pulling {
     fn check(&self, offer: &Offer) -> Result<(), Unfit> {
         let requested = &self.request;
-        let strange = offer.log != requested.log || !(requested.from..requested.until).contains(&offer.seq);
+        let strange = offer.log != requested.log || offer.seq < requested.from || offer.first() >= requested.until;
         if strange || !offer.classes.without(requested.classes).is_empty() {
             return Err(Unfit::Fault(Fault::Replay));
         }
         let (in_order, whole) = match requested.part {
-            Part::Blocks => (offer.seq == self.next, offer.header.is_some()),
+            Part::Blocks => (offer.continues(self.next), offer.header.is_some()),
             Part::Bodies => (offer.seq >= self.next, offer.header.is_none() && !offer.classes.is_empty()),
         };
         if !whole {

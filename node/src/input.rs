@@ -1,12 +1,13 @@
 //! The inputs of the node's state machine.
 
 use std::ops::Range;
+use std::sync::Arc;
 
 use crate::placement::BodyRanges;
 use crate::retiring::RetireWhy;
 use vigil_crdt::control::Entry;
 use vigil_crdt::{IdempotencyKey, IdempotencyRow};
-use vigil_crdt::{LogHead, Retired};
+use vigil_crdt::{LogHead, Retired, Summary};
 use vigil_gossip::{Fault, Link, PullId};
 use vigil_model::ranges::Ranges;
 use vigil_model::{BodyDigest, Class, ClassSet, EventId, Hash, LogId, NodeId, RequestId, SignedHeader, Timestamp};
@@ -78,6 +79,8 @@ pub struct Offer {
     pub seq: u64,
     /// Hash of the included header; `None` for a backfill of bodies only.
     pub header: Option<Hash>,
+    /// Stands for the blocks just before the header. The shell checks the signature of its waiver.
+    pub waived: Option<Arc<Summary>>,
     /// The classes of the included bodies.
     pub classes: ClassSet,
     /// The classes that the header lists; for a backfill, the included ones.
@@ -87,6 +90,16 @@ pub struct Offer {
 }
 
 impl Offer {
+    /// Returns the first seq that it stands for.
+    pub(crate) fn first(&self) -> u64 {
+        self.waived.as_ref().map_or(self.seq, |summary| summary.seqs.start)
+    }
+
+    /// Whether it continues a log of this many blocks.
+    pub(crate) fn continues(&self, blocks: u64) -> bool {
+        (self.first()..=self.seq).contains(&blocks)
+    }
+
     /// Whether it arrived unrequested. Such an offer is only a hint and may be dropped.
     pub(crate) fn is_announced(&self) -> bool {
         self.pull.is_none() && !self.imported
@@ -213,6 +226,8 @@ pub enum Input {
     Retire { why: RetireWhy, log: LogId, class: Class, seqs: Ranges },
     /// The reply to [`crate::Effect::Retire`]; `None` if the store failed.
     Retired { retired: Option<Box<Retired>> },
+    /// The store has pruned these waived blocks, with their control records.
+    Compacted(std::collections::BTreeMap<LogId, Ranges>),
     /// The part of [`crate::Node::surplus`] that should go now. Send it about once a second, also if it is empty.
     HandOver(Vec<BodyRanges>),
     /// The bodies that the store has deleted early ([`vigil_crdt::Dropped::early`]). Send it about once a second.

@@ -7,6 +7,7 @@
 mod accessors;
 mod budget;
 mod clock;
+mod compaction;
 mod config;
 mod coverage;
 mod draining;

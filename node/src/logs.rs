@@ -1,10 +1,12 @@
 //! Tracks the end of every log: our own, which grows by sealed blocks, and peers' logs, which grow by checked ones.
 //! Assigns positions to blocks and rolls them back.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 
-use vigil_crdt::Recovered;
 use vigil_crdt::chain::ChainState;
+use vigil_crdt::{Recovered, Summary};
 use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
 use vigil_model::{
     BodyDigest, ClassSet, ClusterId, Hash, Header, Hlc, LogId, NodeId, PreviousEpoch, SignedHeader, Timestamp,
@@ -35,6 +37,8 @@ pub(crate) struct Placement {
 /// The header fields that extend a log's chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Link {
+    /// See [`Offer::waived`].
+    pub(crate) waived: Option<Arc<Summary>>,
     pub(crate) hash: Hash,
     pub(crate) sealed: Hlc,
     /// The bodies that it lists.
@@ -155,16 +159,15 @@ impl Logs {
     }
 
     /// Classifies a header with a verified signature against its log.
-    pub(crate) fn fit(&self, signed: &SignedHeader) -> Fit {
+    pub(crate) fn fit(&self, signed: &SignedHeader, offer: &Offer) -> Fit {
         let header = &signed.header;
-        let genesis;
-        let tip = match self.ends.get(&header.log) {
-            Some(end) => &end.tip,
-            None => {
-                genesis = ChainState::genesis(header.log);
-                &genesis
-            }
+        let mut tip = match self.ends.get(&header.log) {
+            Some(end) => Cow::Borrowed(&end.tip),
+            None => Cow::Owned(ChainState::genesis(header.log)),
         };
+        if offer.waived.is_some() {
+            tip.to_mut().skip(offer.waived.as_deref());
+        }
         match header.seq.cmp(&tip.next_seq()) {
             std::cmp::Ordering::Greater => Fit::Gap,
             std::cmp::Ordering::Equal if tip.check_link(signed).is_ok() => Fit::Next,
@@ -176,11 +179,11 @@ impl Logs {
 
     /// Assigns a position to a peer's block that is [`Fit::Next`], and observes its clock.
     pub(crate) fn take(&mut self, signed: &SignedHeader, offer: &Offer, now: Timestamp) -> Placement {
-        assert_eq!(self.fit(signed), Fit::Next, "a header is judged before it is taken over");
+        assert_eq!(self.fit(signed, offer), Fit::Next, "a header is judged before it is taken over");
         self.clock = self.clock.observe(signed.header.sealed, now);
         let bodies = signed.header.bodies.iter().filter(|body| offer.classes.has(body.class));
         let bytes = bodies.map(|body| u64::from(body.raw_len)).sum();
-        let place = self.next_place(&signed.header, signed.hash, offer.classes, bytes, Some(offer.peer));
+        let place = self.next_place(&signed.header, signed.hash, offer.classes, bytes, Some(offer));
         self.ends.entry(offer.log).or_insert_with(|| End::new(ChainState::genesis(offer.log)));
         self.push(&place);
         place
@@ -198,11 +201,13 @@ impl Logs {
         place
     }
 
-    fn next_place(&self, header: &Header, hash: Hash, held: ClassSet, bytes: u64, from: Option<NodeId>) -> Placement {
+    fn next_place(&self, header: &Header, hash: Hash, held: ClassSet, bytes: u64, offer: Option<&Offer>) -> Placement {
         let listed = header.bodies.iter().map(|body| body.class).collect();
         let cluster = header.cluster;
         let previous_epoch = header.previous_epoch;
-        let block = Some(Link { hash, sealed: header.sealed, listed, cluster, previous_epoch });
+        let from = offer.map(|offer| offer.peer);
+        let waived = offer.and_then(|offer| offer.waived.clone());
+        let block = Some(Link { waived, hash, sealed: header.sealed, listed, cluster, previous_epoch });
         Placement { local_seq: self.tip + 1, log: header.log, seq: header.seq, block, held, bytes, from }
     }
 
@@ -224,7 +229,9 @@ impl Logs {
         assert!(place.local_seq <= self.tip, "only what was given a place is settled");
         self.settled = place.local_seq;
         if let Some(link) = &place.block {
-            self.end_mut(&place.log).settled.push(link.hash, link.sealed);
+            let settled = &mut self.end_mut(&place.log).settled;
+            settled.skip(link.waived.as_deref());
+            settled.push(link.hash, link.sealed);
         }
     }
 
@@ -255,7 +262,7 @@ impl Logs {
 
     /// Records that the prospective next block of a log is being checked.
     pub(crate) fn claim(&mut self, log: LogId, seq: u64, ticket: Ticket, hash: Hash) {
-        assert_eq!(seq, self.expected(&log), "only what follows is claimed");
+        assert!(seq >= self.expected(&log), "only what follows is claimed");
         let end = self.ends.entry(log).or_insert_with(|| End::new(ChainState::genesis(log)));
         end.claims.push_back(Claim { ticket, seq, hash });
     }
@@ -284,6 +291,10 @@ impl End {
     }
 
     fn push(&mut self, seq: u64, link: &Link) {
+        if seq > self.tip.next_seq() {
+            self.tip.skip(link.waived.as_deref());
+            self.recent.clear();
+        }
         assert_eq!(seq, self.tip.next_seq(), "blocks take their places without a gap");
         self.tip.push(link.hash, link.sealed);
         if seq == 0 {

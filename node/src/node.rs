@@ -217,6 +217,7 @@ impl Node {
             Input::Dropped { log, class, floor } => self.dropped(log, class, floor),
             Input::Retire { why, log, class, seqs } => self.retire(why, log, class, &seqs, effects),
             Input::Retired { retired } => self.retired(retired.as_deref(), effects),
+            Input::Compacted(waived) => self.compacted(&waived, effects),
             Input::HandOver(chosen) => self.hand_over(chosen, effects),
             Input::Reopen(dropped) => self.reopen(dropped, effects),
             Input::Reopened { head } => self.reopened(head.as_deref(), effects),

@@ -1,6 +1,6 @@
 //! Counts the control records of restricted members against their quota.
 //!
-//! Control records stay in memory and on disk for good. Once those of a restricted member have used up the quota, this
+//! Most control records stay in memory and on disk. Once those of a restricted member have used up the quota, this
 //! node takes its logs only from full members, each of which applies its own quota. The quota decides what is stored,
 //! never what a stored record means, so members need not agree on it (ADR 32).
 
@@ -63,6 +63,11 @@ impl Quotas {
         let had_room = *used < self.quota;
         *used += added;
         had_room && *used >= self.quota
+    }
+
+    /// Forgets the bodies of pruned blocks. They count until [`Quotas::recount`].
+    pub(crate) fn forget(&mut self, is_pruned: impl Fn(&LogId, u64) -> bool) {
+        self.costs.retain(|(log, seq), _| !is_pruned(log, *seq));
     }
 
     /// Makes room for the receipts of this many erasure requests.

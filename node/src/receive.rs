@@ -28,7 +28,7 @@ enum Admission {
     Rival,
     /// Already stored or in flight.
     Known,
-    /// Not now: an earlier block is missing, or its author has used up its quota.
+    /// Not now: an earlier block is missing, its author has used up its quota, or its waiver does not count here.
     Later,
     /// Not now: no capacity.
     Overflow,
@@ -86,10 +86,10 @@ impl Node {
         if offer.header.is_some() && !offer.classes.without(offer.listed).is_empty() {
             return Admission::Fault(Fault::Malformed);
         }
-        if !self.counts(&offer.log, offer.seq) {
+        if !self.counts(offer) {
             return Admission::Unwanted;
         }
-        if self.is_over_quota(offer) {
+        if self.is_over_quota(offer) || !self.honours_waiver(offer) {
             return Admission::Later;
         }
         self.admit_place(offer)
@@ -111,6 +111,7 @@ impl Node {
             _ if offer.log == self.logs.own() => Admission::Rival,
             Ordering::Equal if offer.is_announced() && !self.is_whole(offer) => Admission::Later,
             Ordering::Equal => Admission::Next,
+            Ordering::Greater if offer.continues(self.logs.expected(&offer.log)) => Admission::Next,
             Ordering::Greater => Admission::Later,
         }
     }
@@ -142,9 +143,11 @@ impl Node {
         front.is_none_or(|front| self.inbox.backfilling(&offer.log, front).has(class))
     }
 
-    /// Whether this log counts here up to `seq`.
-    fn counts(&self, log: &LogId, seq: u64) -> bool {
-        self.control.log_cluster(log).is_some() && seq < self.bound(log).blocks()
+    /// Whether the offer's log counts here up to it. A log that ends among waived blocks takes the header after them too,
+    /// because nothing else proves their summary.
+    fn counts(&self, offer: &Offer) -> bool {
+        let first_new = self.holdings.blocks(&offer.log).clamp(offer.first(), offer.seq);
+        self.control.log_cluster(&offer.log).is_some() && first_new < self.bound(&offer.log).blocks()
     }
 
     fn has_capacity(&self, offer: &Offer) -> bool {
@@ -257,7 +260,7 @@ impl Node {
     pub(crate) fn judge(&self, offer: &Offer, backfill: bool, signed: &SignedHeader) -> OfferOutcome {
         let header = &signed.header;
         let log = &offer.log;
-        if !self.counts(log, offer.seq) {
+        if !self.counts(offer) {
             return OfferOutcome::Unwanted;
         }
         if self.control.log_cluster(log) != Some(header.cluster) {
@@ -285,10 +288,10 @@ impl Node {
             return OfferOutcome::ClonedNode;
         }
         let adopted = self.control.adopted(&offer.log);
-        if adopted.is_some_and(|adopted| adopted.seq == offer.seq && adopted.hash != signed.hash) {
+        if adopted.is_some_and(|adopted| adopted.seq <= offer.seq && adopted.hash != signed.hash) {
             return OfferOutcome::Fault(Fault::Chain);
         }
-        match self.logs.fit(signed) {
+        match self.logs.fit(signed, offer) {
             Fit::Next => OfferOutcome::Store,
             Fit::Broken => OfferOutcome::Fault(Fault::Chain),
             Fit::Known => OfferOutcome::Known,

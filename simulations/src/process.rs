@@ -136,6 +136,6 @@ impl Process {
     fn block(&self, job: &Job) -> CommitBlock {
         let bodies = self.prepared.get(&job.ticket).expect("a block goes to the writer after it was hashed");
         let header = job.header.clone().sign(&self.key);
-        CommitBlock { local_seq: job.local_seq, header, bodies: bodies.clone() }
+        CommitBlock { local_seq: job.local_seq, waived: None, header, bodies: bodies.clone() }
     }
 }

@@ -9,6 +9,7 @@ mod chaos;
 mod cloned_node;
 mod cold_departures;
 mod cold_races;
+mod compaction;
 mod complete;
 mod copies;
 mod cut_logs;

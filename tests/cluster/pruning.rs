@@ -4,30 +4,35 @@ use std::process::Output;
 
 use vigil_tests::{Cluster, Site, run};
 
-const RETENTION: &str = "retention: {grace: 0s, logs: {age: 10s}, keep: [{where: 'host:kept', age: 36500d}]}\n";
-const PRUNING: &str = "storage: {prune_headers: true, prune_headers_after: 1s, header_copies: 1}\n";
+pub(crate) const RETENTION: &str =
+    "retention: {grace: 0s, logs: {age: 10s}, keep: [{where: 'host:kept', age: 36500d}]}\n";
+const PRUNING: &str = "storage: {prune_headers: true, prune_headers_after: 1s, header_copies: 1, compaction: never}\n";
 /// The blocks of expired events between two that must stay.
 const RUN_BLOCKS: u64 = 80;
 
-fn pruned_blocks(site: &Site) -> u64 {
+pub(crate) fn pruned_blocks(site: &Site) -> u64 {
+    gauge(site, "vigil_log_pruned_blocks")
+}
+
+pub(crate) fn gauge(site: &Site, name: &str) -> u64 {
     let metrics = site.client().get("/metrics", &[]).expect("reachable").text;
-    let value = metrics.lines().find_map(|line| line.strip_prefix("vigil_log_pruned_blocks "));
+    let value = metrics.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
     value.expect("the metric exists").parse().expect("a number")
 }
 
 /// Sends expired events, each in a block of its own.
-fn send_expired(site: &Site, blocks: u64) {
+pub(crate) fn send_expired(site: &Site, blocks: u64) {
     for n in 0..blocks {
         site.client().ingest(&format!("{{\"time\":\"2025-01-01T00:00:00Z\",\"host\":\"old\",\"n\":{n}}}\n"));
     }
 }
 
-fn vigil(site: &Site, arguments: &[&str]) -> Output {
+pub(crate) fn vigil(site: &Site, arguments: &[&str]) -> Output {
     run(&[arguments, &["--url", &site.node().url]].concat())
 }
 
 #[track_caller]
-fn succeeds(output: Output) {
+pub(crate) fn succeeds(output: Output) {
     assert!(output.status.success(), "{output:?}");
 }
 

@@ -154,6 +154,7 @@ fn receive_headers(store: &RocksStore, headers: &[SignedHeader]) -> Result<(), S
     for (group, local_seq) in headers.chunks(GROUP).zip((1..).step_by(GROUP)) {
         group.iter().try_for_each(SignedHeader::verify).map_err(failed)?;
         let block = |(header, local_seq): (&SignedHeader, u64)| CommitBlock {
+            waived: None,
             local_seq,
             header: header.clone(),
             bodies: Vec::new(),
@@ -230,7 +231,8 @@ impl Writer<'_> {
         let header = self.chain.next_header(CLUSTER, sealed, Hash::ZERO, vec![digest], None).sign(&self.key);
         self.chain.advance(&header);
         self.local_seq += 1;
-        let block = CommitBlock { local_seq: self.local_seq, header, bodies: vec![(Class::Logs, encoded)] };
+        let block =
+            CommitBlock { local_seq: self.local_seq, waived: None, header, bodies: vec![(Class::Logs, encoded)] };
         let commit = Commit { blocks: vec![block], ..Commit::default() };
         self.store.commit(&commit, true).map_err(failed)
     }

@@ -1,5 +1,6 @@
 //! The RocksDB log store: the generic row store, which also reports corruption to a watcher.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::OnceLock;
@@ -9,9 +10,9 @@ use vigil_crdt::body::Salts;
 use vigil_crdt::engine::Table;
 use vigil_crdt::{
     BlockEntry, BlockError, Commit, CommitError, Deletion, Dropped, EncodedBody, IdempotencyKey, IdempotencyRow,
-    KeyedStore, Layout, LogExtent, LogHead, LogStore, PrunedHeaders, Recovered, Retired, StoreError, StoreStats,
+    KeyedStore, Layout, LogExtent, LogHead, LogStore, Prunable, PrunedHeaders, Recovered, Retired, StoreError,
+    StoreStats,
 };
-use vigil_model::ranges::Ranges;
 use vigil_model::{BlockRef, BodyRef, Class, ClassSet, LogId, LogNumber, Records, SignedHeader, Timestamp};
 
 use crate::engine::log_dropped;
@@ -191,8 +192,12 @@ impl LogStore for RocksStore {
         self.rows.retire(log, class, seqs, deletion)
     }
 
-    fn prune_headers(&self, chosen: &[(LogId, Ranges)], is_stopping: &dyn Fn() -> bool) -> Result<u64, CommitError> {
+    fn prune_headers(&self, chosen: &[Prunable], is_stopping: &dyn Fn() -> bool) -> Result<u64, CommitError> {
         self.rows.prune_headers(chosen, is_stopping)
+    }
+
+    fn pruned_logs(&self) -> BTreeMap<LogNumber, PrunedHeaders> {
+        self.rows.pruned_logs()
     }
 
     fn pruned(&self, log: LogNumber) -> PrunedHeaders {

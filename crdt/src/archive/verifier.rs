@@ -44,6 +44,10 @@ impl Verifier {
         if seq >= following.until {
             return Err(broken("it is outside the range in the manifest"));
         }
+        if frame.has_forged_waiver() {
+            return Err(broken("the waiver of the blocks before it is forged"));
+        }
+        following.chain.skip(frame.waived.as_deref());
         following.chain.check(&following.cluster, header)?;
         for (class, wire) in &frame.bodies {
             let claimed = header.header.body(*class).ok_or(broken("it lists no such body"))?;

@@ -59,9 +59,11 @@ impl Control {
             Op::Hold { .. } => Ok(()),
             Op::Release { id } if self.holds().is_active(id) => Ok(()),
             Op::Release { id } => Err(ControlError::UnknownHold(*id)),
-            Op::Retire { .. } | Op::Expire { .. } | Op::ColdObjects { .. } => check_author(author, op),
+            Op::Retire { .. } | Op::Expire { .. } | Op::ColdObjects { .. } | Op::Waive { .. } => {
+                check_author(author, op)
+            }
             Op::Storage { .. } | Op::Place { .. } | Op::Coverage { .. } | Op::Table { .. } => Ok(()),
-            Op::Assign { .. } | Op::AcceptLoss { .. } => Ok(()),
+            Op::Assign { .. } | Op::AcceptLoss { .. } | Op::AllowCompaction => Ok(()),
             Op::ReplaceObjects { objects } if objects.iter().any(|object| self.active(&object.log.node)) => {
                 Err(ControlError::Malformed("only objects of a removed member may be replaced by another"))
             }

@@ -274,7 +274,8 @@ impl Control {
                 wanted.extend(record.seen.iter().copied());
                 *next = place.seq + 1;
             }
-            if *next < blocks {
+            let is_compacted = || self.is_waived(&log, blocks - 1) && !self.awaits(&log, blocks - 1);
+            if *next < blocks && !is_compacted() {
                 return false;
             }
         }

@@ -21,6 +21,7 @@ use super::retention::Retired;
 use super::roles::IgnoredChanges;
 use super::storage_policy::StoragePolicies;
 use super::tables::Tables;
+use super::waivers::Compaction;
 use super::{Documents, Erasures, Op};
 
 /// All state derived from these records.
@@ -38,6 +39,7 @@ pub(super) struct Evidence {
     pub documents: Documents,
     pub cold_objects: ColdObjects,
     pub checkpoints: Checkpoints,
+    pub compaction: Compaction,
     pub ignored: IgnoredChanges,
 }
 
@@ -61,7 +63,7 @@ impl Evidence {
             Op::Erase { .. } | Op::Erased { .. } => self.erasures.add(key, record),
             Op::Hold { .. } | Op::Release { .. } => self.holds.add(key, record),
             Op::Stored { .. } | Op::Stolen { .. } => self.late_blocks.add(key, record),
-            Op::Retire { .. } | Op::Expire { .. } => self.retired.add(record),
+            Op::Retire { .. } | Op::Expire { .. } => drop(self.retired.add(record)),
             Op::Storage { .. } => self.storage_policies.add(key, record),
             Op::Place { .. } | Op::Assign { .. } => self.placement_rules.add(key, record),
             Op::AcceptLoss { .. } => self.losses.add(record),
@@ -70,6 +72,7 @@ impl Evidence {
             Op::Change { .. } | Op::Activate { .. } => self.documents.add(key, record),
             Op::ColdObjects { .. } | Op::ReplaceObjects { .. } => self.cold_objects.add(record),
             Op::Checkpoint { .. } | Op::Witness { .. } => self.checkpoints.add(key, record),
+            Op::AllowCompaction | Op::Waive { .. } => self.compaction.add(key, record),
             _ => {}
         }
     }

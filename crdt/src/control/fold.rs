@@ -149,6 +149,24 @@ impl Control {
         true
     }
 
+    /// Forgets the routine records whose blocks were pruned, and returns whether there were any.
+    pub fn forget(&mut self, is_pruned: impl Fn(&LogId, u64) -> bool) -> bool {
+        let mut kept = SharedMap::default();
+        for (key, record) in self.records.iter() {
+            if !record.op.is_routine() || !is_pruned(&key.0.log, key.0.seq) {
+                kept.insert(*key, record.clone());
+            }
+        }
+        if kept.len() == self.records.len() {
+            return false;
+        }
+        self.records = kept;
+        self.latest.take();
+        self.members.take();
+        self.evidence.take();
+        true
+    }
+
     /// Converts a record to its in-memory form, sharing content with the previous record of its log.
     fn to_stored(&self, place: &RecordPosition, record: ControlRecord) -> StoredRecord {
         let previous = match self.records.last_below(&(*place, Hash::ZERO)) {

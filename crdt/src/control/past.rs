@@ -38,7 +38,7 @@ impl Control {
     }
 
     /// Whether the control block at `seq` has yet to arrive. One that a removal or a fork has cut off never will.
-    fn awaits(&self, log: &LogId, seq: u64) -> bool {
+    pub(super) fn awaits(&self, log: &LogId, seq: u64) -> bool {
         let last = self.records.last_below(&last_of(log));
         let has_arrived = last.is_some_and(|((place, _), _)| place.log == *log && place.seq >= seq);
         let rights = self.rights();

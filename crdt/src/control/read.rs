@@ -19,6 +19,7 @@ use super::retention::{read_ranges, read_retire};
 use super::roles::read_role;
 use super::storage_policy::read_storage;
 use super::tables::read_table;
+use super::waivers::read_waivers;
 use super::write::kind;
 use super::{Adopted, ControlError, ControlRecord, Entry, Op, Profile, Role, Scope, TokenId, validate};
 use crate::replica::ForkProof;
@@ -95,6 +96,8 @@ fn read_op(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
         kind::RELEASE => read_release(fields)?,
         kind::RETIRE => read_retire(fields)?,
         kind::EXPIRE => Op::Expire { ranges: read_ranges(fields)? },
+        kind::ALLOW_COMPACTION => Op::AllowCompaction,
+        kind::WAIVE => read_waivers(fields)?,
         kind::ACCEPT_LOSS => Op::AcceptLoss { ranges: read_ranges(fields)? },
         kind::STORAGE => read_storage(fields)?,
         kind::PLACE => read_place(fields)?,

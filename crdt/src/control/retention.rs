@@ -47,7 +47,8 @@ impl Retired {
         self.0.iter().map(|(key, _)| *key)
     }
 
-    pub(super) fn add(&mut self, record: &StoredRecord) {
+    /// Returns whether the record marks anything new.
+    pub(super) fn add(&mut self, record: &StoredRecord) -> bool {
         let mut new: BTreeMap<(LogId, Class), Ranges> = BTreeMap::new();
         match &*record.op {
             Op::Retire { positions } => {
@@ -62,10 +63,14 @@ impl Retired {
             }
             _ => {}
         }
+        let mut is_new = false;
         for (key, seqs) in new {
             let known = self.0.get_or_insert_with(key, Arc::default);
-            *known = ranges::union(known, &seqs).into();
+            let all = ranges::union(known, &seqs);
+            is_new |= *all != **known;
+            *known = all.into();
         }
+        is_new
     }
 }
 
@@ -91,12 +96,13 @@ pub(super) fn check_retire(positions: &[Mark]) -> Result<(), ControlError> {
     if control { Err(ControlError::Malformed("control records are never retired")) } else { Ok(()) }
 }
 
-/// Checks that the operation retires or moves to cold storage only logs of `author`.
+/// Checks that the operation retires or moves to cold storage only logs of `author`, and has only its waivers.
 pub(super) fn check_author(author: &NodeId, op: &Op) -> Result<(), ControlError> {
     let own = match op {
         Op::Retire { positions } => positions.iter().all(|(log, _, _)| log.node == *author),
         Op::Expire { ranges } => ranges.iter().all(|range| range.log.node == *author),
         Op::ColdObjects { objects } => objects.iter().all(|object| object.log.node == *author),
+        Op::Waive { waivers } => waivers.iter().all(|waiver| waiver.by == *author),
         _ => true,
     };
     own.then_some(()).ok_or(ControlError::Malformed("a node may only retire its own logs or list them in cold storage"))

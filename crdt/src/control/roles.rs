@@ -90,6 +90,7 @@ impl Op {
     pub(super) fn is_open_to_restricted(&self, author: &NodeId) -> bool {
         match self {
             Op::Addresses { .. } | Op::Storage { .. } | Op::Stored { .. } | Op::Erased { .. } => true,
+            Op::AllowCompaction => true,
             // Its two signatures prove it, whoever reports it.
             Op::Fork { .. } => true,
             Op::Checkpoint { positions } => positions.iter().all(|(log, ..)| log.node == *author),
@@ -114,7 +115,10 @@ pub(super) struct IgnoredChanges(SharedMap<NodeId, (u64, (Timestamp, Key))>);
 impl IgnoredChanges {
     pub(super) fn add(&mut self, key: &Key, record: &StoredRecord) {
         // A node writes these by itself until it learns of its demotion.
-        if matches!(*record.op, Op::Witness { .. } | Op::Retire { .. } | Op::Expire { .. } | Op::Coverage { .. }) {
+        if matches!(
+            *record.op,
+            Op::Witness { .. } | Op::Retire { .. } | Op::Expire { .. } | Op::Coverage { .. } | Op::Waive { .. }
+        ) {
             return;
         }
         let new = (record.at, *key);

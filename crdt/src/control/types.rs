@@ -6,6 +6,7 @@ use vigil_model::{Class, ClassSet, ClusterId, Hash, HoldId, LogId, NodeId, Reque
 
 use super::{Change, Choice, ColdObject, LogPrefix, Mark, Target};
 use super::{CoverageStep, ExpiredRange, MemberRole, PlacementRule, StoragePolicy, TableStep};
+use crate::Waiver;
 
 /// Hash domain for deriving a cluster id from its founder's key.
 pub const CLUSTER_DOMAIN: &str = "vigil cluster of one v1";
@@ -300,6 +301,13 @@ pub enum Op {
         node: NodeId,
         /// A copy of the checkpoint's positions.
         positions: Vec<LogPrefix>,
+    },
+    /// States that the author takes summaries in place of waived blocks, and agrees that members prune those.
+    AllowCompaction,
+    /// States that no member needs these blocks any more.
+    Waive {
+        /// Signed by the author, and sorted by log and seq.
+        waivers: Vec<Waiver>,
     },
     /// Changes documents, without enabling the new versions.
     Change {

@@ -15,6 +15,7 @@ use super::placement::{check_assign, check_place};
 use super::retention::{check_expire, check_retire};
 use super::roles::check_role;
 use super::storage_policy::check_storage;
+use super::waivers::check_waivers;
 use super::{Adopted, ControlError, ControlRecord, Op, TokenId};
 use crate::limits::{
     CONTROL_ADDRESSES_MAX, CONTROL_ADOPTED_MAX, CONTROL_POSITIONS_MAX, CONTROL_REASON_BYTES_MAX, CONTROL_SEEN_MAX,
@@ -60,6 +61,8 @@ pub(super) fn check_op(op: &Op) -> Result<(), ControlError> {
         Op::Erased { destroyed, absent, held, .. } => check_erased([*destroyed, *absent, *held]),
         Op::Hold { name, filter, reason, .. } => check_hold(name, filter, reason),
         Op::Retire { positions } => check_retire(positions),
+        Op::AllowCompaction => Ok(()),
+        Op::Waive { waivers } => check_waivers(waivers),
         Op::Expire { ranges } | Op::AcceptLoss { ranges } => check_expire(ranges),
         Op::Storage { policy, .. } => check_storage(policy),
         Op::Place { class, rule, .. } => check_place(*class, *rule),

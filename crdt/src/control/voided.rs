@@ -38,6 +38,8 @@ impl Op {
                 | Op::Erased { .. }
                 | Op::Checkpoint { .. }
                 | Op::Witness { .. }
+                | Op::AllowCompaction
+                | Op::Waive { .. }
                 | Op::Coverage { step: CoverageStep::Remains(RemainsReport::Files(_)), .. }
         )
     }

@@ -44,6 +44,8 @@
 //! - `placement.assign`: who keeps a class of one author's logs. Fields: `control.class`, `control.author` (32 bytes),
 //!   `control.version`, `control.holders` (2 to 16 different keys, 32 bytes each)
 //! - `loss.accept`: no member holds the bodies in these ranges of any logs. Fields: `control.ranges`
+//! - `compaction.allow`: the author agrees that members prune waived blocks. It has no fields.
+//! - `compaction.waive`: no member needs these blocks. Fields: `control.waivers` (at most 512; see `pruning/waiver.rs`)
 //! - `erasure.search`: every member must add its matching events to `control.request`. Fields: `control.filter` (a
 //!   reference to the encrypted filter), `control.class_set`, `control.classes`
 //! - `erasure.searched`: the author has done so. Fields: `control.request`, `control.extent` (`none`, `first`, `second`,
@@ -109,6 +111,7 @@ use super::placement::{place_message, push_assign, push_place};
 use super::retention::{push_ranges, push_retire};
 use super::roles::push_role;
 use super::storage_policy::push_storage;
+use super::waivers::push_waivers;
 use super::{Adopted, ControlError, ControlRecord, Op, Profile, Role, Scope, validate};
 
 /// Appends `record` in its canonical form, with its own time as event time. Nothing is appended on
@@ -152,6 +155,8 @@ pub(super) mod kind {
     pub(in crate::control) const PLACE: &str = "placement.set";
     pub(in crate::control) const ASSIGN: &str = "placement.assign";
     pub(in crate::control) const ACCEPT_LOSS: &str = "loss.accept";
+    pub(in crate::control) const ALLOW_COMPACTION: &str = "compaction.allow";
+    pub(in crate::control) const WAIVE: &str = "compaction.waive";
     pub(in crate::control) const SEARCH: &str = "erasure.search";
     pub(in crate::control) const SEARCHED: &str = "erasure.searched";
     pub(in crate::control) const UNREACHED: &str = "erasure.unreached";
@@ -246,6 +251,8 @@ fn push_op(fields: &mut RecordBuilder, op: &Op) {
         Op::Release { id } => push_release(fields, id),
         Op::Retire { positions } => push_retire(fields, positions),
         Op::Expire { ranges } => push_ranges(fields, kind::EXPIRE, ranges),
+        Op::AllowCompaction => fields.push("control.kind", Value::Str(kind::ALLOW_COMPACTION)),
+        Op::Waive { waivers } => push_waivers(fields, waivers),
         Op::AcceptLoss { ranges } => push_ranges(fields, kind::ACCEPT_LOSS, ranges),
         Op::Storage { version, policy } => push_storage(fields, *version, policy),
         Op::Place { class, version, rule } => push_place(fields, *class, *version, *rule),
@@ -310,6 +317,8 @@ pub(super) fn message(op: &Op) -> String {
         Op::Storage { .. } => "declares which events it keeps".to_owned(),
         Op::Place { class, rule, .. } => place_message(*class, *rule),
         Op::Assign { class, author, .. } => format!("the {class} of {author} get other holders"),
+        Op::AllowCompaction => "this node agrees to the compaction of logs".to_owned(),
+        Op::Waive { waivers } => format!("{} runs of expired blocks are no longer needed", waivers.len()),
         Op::AcceptLoss { ranges } => format!("the loss of {} ranges of blocks is accepted", ranges.len()),
         Op::Coverage { request, step } => step.message(request),
         Op::Table { table, step } => step.message(table),

@@ -56,7 +56,9 @@ impl Fixture {
     fn delete_and_prune(&self, class: Class, until: u64) -> u64 {
         let log = self.author.log();
         self.store.retire(&log, class, &prefix(until), Deletion::Planned).expect("there is room");
-        self.store.prune_headers(&[(log, prefix(u64::MAX).into())], &|| false).expect("there is room")
+        self.store
+            .prune_headers(&[crate::Prunable::KeptElsewhere(log, prefix(u64::MAX).into())], &|| false)
+            .expect("there is room")
     }
 
     fn reopen(&mut self) {

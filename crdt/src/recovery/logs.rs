@@ -181,13 +181,12 @@ impl<E: Engine> Recovery<'_, E> {
     fn replay(&mut self, number: LogNumber, newest: u64) -> Result<LogRow, StoreError> {
         let mut row = LogRow { dropped: self.dropped_of(number), ..LogRow::genesis(self.log_of(number, newest)?) };
         let erased = self.erased_of(number)?;
-        for seq in 0..=newest {
+        while row.chain.next_seq() <= newest {
+            let seq = row.chain.next_seq();
             let at = BlockRef { log: number, seq };
             if let Some(summary) = self.state.summary_of(at).filter(|summary| summary.seqs.end <= newest) {
-                row.note_pruned(seq);
-                if seq == summary.seqs.start {
-                    row.chain.push_summary(summary);
-                }
+                row.note_pruned(&summary.seqs);
+                row.chain.push_summary(summary);
                 continue;
             }
             match self.sound_header(at)? {

@@ -55,6 +55,10 @@ fn compare_log(store: &dyn LogStore, exported: &ExportedLog) -> Result<(), Diffe
     }
     let root = Subtrees::default().root(&Leaves::new(store, head.number), exported.blocks);
     let root = root.map_err(|error| match error {
+        TreeError::Absent { seq } if store.pruned(head.number).transferable(seq).is_some() => {
+            let why = "it was compacted as expired; compare with a newer checkpoint".to_owned();
+            DifferenceKind::Unreadable { seq, why }
+        }
         TreeError::Absent { seq } => DifferenceKind::Unreadable { seq, why: "it is not here".to_owned() },
         TreeError::Unreadable { seq, cause } => DifferenceKind::Unreadable { seq, why: cause.to_string() },
     })?;

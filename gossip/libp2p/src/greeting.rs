@@ -38,8 +38,9 @@ use crate::frames::{FrameReader, FrameWriter};
 pub(crate) const TRANSPORT_TAG: u8 = 0;
 /// Timeout for the handshake.
 pub(crate) const GREETING: Duration = Duration::from_secs(10);
-/// Oldest and newest supported versions of the sync stream. From version 2 on, bodies may be sent as columns.
-const VERSIONS: (u8, u8) = (1, 2);
+/// Oldest and newest supported versions of the sync stream. From version 2 on, bodies may be sent as columns, and from
+/// version 3 on, summaries in place of waived blocks.
+const VERSIONS: (u8, u8) = (1, 3);
 
 /// A control message between transports.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -71,6 +72,10 @@ impl Hello {
     /// Whether the sender reads columnar bodies.
     pub(crate) fn reads_columns(&self) -> bool {
         self.newest >= 2
+    }
+
+    pub(crate) fn reads_summaries(&self) -> bool {
+        self.newest >= 3
     }
 
     fn overlaps(&self) -> bool {

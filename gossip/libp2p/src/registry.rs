@@ -32,6 +32,7 @@ pub(crate) struct OpenLink {
     /// Port of the peer's bulk lane; 0 if it has none.
     pub(crate) bulk_port: u16,
     reads_columns: bool,
+    reads_summaries: bool,
     /// Pull throughput of each lane.
     pub(crate) meter: Mutex<Meter>,
     pub(crate) queue: SendQueue,
@@ -61,6 +62,7 @@ impl OpenLink {
             dialled,
             bulk_port: hello.bulk_port,
             reads_columns: hello.reads_columns(),
+            reads_summaries: hello.reads_summaries(),
             meter: Mutex::default(),
             queue: SendQueue::default(),
             servings: Arc::new(Semaphore::new(SERVINGS_PER_LINK_MAX)),
@@ -80,6 +82,7 @@ impl OpenLink {
             path: show(&self.address),
             dialled: self.dialled,
             reads_columns: self.reads_columns,
+            reads_summaries: self.reads_summaries,
         }
     }
 }

@@ -70,6 +70,8 @@ pub struct LinkInfo {
     pub dialled: bool,
     /// Whether the peer reads columnar bodies. Older releases read only frames.
     pub reads_columns: bool,
+    /// Whether the peer takes summaries in place of waived blocks.
+    pub reads_summaries: bool,
 }
 
 /// The reason why dialling an address failed.

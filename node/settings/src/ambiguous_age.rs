@@ -101,7 +101,7 @@ mod tests {
         assert_eq!(loaded.fixed_ambiguous_ages().len(), 4);
         let crate::Settings { storage, cold_storage, .. } = loaded.settings();
         assert_eq!((storage.peer_age, cold_storage.keep), (None, None));
-        assert_eq!((storage.header_pruning.unwrap().after, cold_storage.keep_local), (NEVER, NEVER));
+        assert_eq!((storage.prune_after, cold_storage.keep_local), (NEVER, NEVER));
         assert_eq!(cold_storage.after, Duration::from_secs(60), "it only copies");
     }
 

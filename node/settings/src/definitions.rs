@@ -287,16 +287,23 @@ pub const SETTINGS: &[Setting] = &[
         help: "Drop other nodes' logs, metrics and traces at this age, once another member has confirmed that it keeps them.",
     },
     Setting {
+        path: "storage.compaction",
+        kind: Kind::Word(&["auto", "always", "never"]),
+        default: "auto",
+        help: "Remove the headers of expired events and obsolete control records, once all members agree. `auto` means \
+            `always`, except in a data directory that an earlier release created.",
+    },
+    Setting {
         path: "storage.prune_headers",
         kind: Kind::Flag,
         default: "false",
-        help: "Free the space of the block headers of deleted events. From then on, this node cannot admit members.",
+        help: "Also prune the headers of events that only this node has deleted. From then on, this node cannot admit members.",
     },
     Setting {
         path: "storage.prune_headers_after",
         kind: Kind::Age(1_000, 100 * YEAR_MS),
         default: "30d",
-        help: "How old a header must be before it is pruned. Keep it above the age of the backups that you rely on.",
+        help: "How old a header must be before it is compacted or pruned. Keep it above the age of the backups that you rely on.",
     },
     Setting {
         path: "storage.header_copies",

@@ -12,8 +12,8 @@ use vigil_net::Network;
 use super::{Loaded, Value};
 use crate::ambiguous_age::NEVER;
 use crate::typed::{
-    Audit, BackupSettings, BootstrapSettings, ColdStorageSettings, HeaderPruning, Index, JoinSettings, KeyFiles,
-    LakeSettings, Peers, PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls, WhenFull,
+    Audit, BackupSettings, BootstrapSettings, ColdStorageSettings, CompactionMode, HeaderPruning, Index, JoinSettings,
+    KeyFiles, LakeSettings, Peers, PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls, WhenFull,
 };
 
 /// Looks up the value at a setting path.
@@ -73,8 +73,13 @@ impl Loaded {
                 },
                 peer_age: age_of(at("storage.peer_age")),
                 merge_ms: number_of(at("storage.merge_interval")),
+                compaction: match at("storage.compaction").to_string().as_str() {
+                    "always" => CompactionMode::Always,
+                    "never" => CompactionMode::Never,
+                    _ => CompactionMode::Auto,
+                },
+                prune_after: age_of(at("storage.prune_headers_after")).unwrap_or(NEVER),
                 header_pruning: flag_of(at("storage.prune_headers")).then(|| HeaderPruning {
-                    after: age_of(at("storage.prune_headers_after")).unwrap_or(NEVER),
                     copies: usize::try_from(number_of(at("storage.header_copies"))).unwrap_or(usize::MAX),
                 }),
                 min_free: number_of(at("storage.min_free")),

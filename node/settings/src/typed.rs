@@ -203,6 +203,10 @@ pub struct Storage {
     pub peer_age: Option<Duration>,
     /// `storage.merge_interval`, in milliseconds.
     pub merge_ms: u64,
+    /// `storage.compaction`
+    pub compaction: CompactionMode,
+    /// `storage.prune_headers_after`
+    pub prune_after: Duration,
     /// Set if `storage.prune_headers` is.
     pub header_pruning: Option<HeaderPruning>,
     /// `storage.min_free`: minimum free disk space in bytes.
@@ -217,11 +221,18 @@ pub struct Storage {
     pub keys: KeyFiles,
 }
 
+/// `storage.compaction`
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CompactionMode {
+    /// Like `Always`, unless an earlier release created the data directory.
+    Auto,
+    Always,
+    Never,
+}
+
 /// When the headers of deleted events are pruned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HeaderPruning {
-    /// `storage.prune_headers_after`
-    pub after: Duration,
     /// `storage.header_copies`
     pub copies: usize,
 }
@@ -351,6 +362,8 @@ impl Default for Storage {
             interval_ms: 1_000,
             max_disk: None,
             when_full: WhenFull::Refuse,
+            compaction: CompactionMode::Auto,
+            prune_after: Duration::from_secs(30 * 86_400),
             header_pruning: None,
             peer_age: None,
             merge_ms: 300_000,

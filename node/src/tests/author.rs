@@ -1,9 +1,13 @@
 //! Builds other nodes' logs for scripts, with real headers and signatures and fake bodies.
 
+use std::sync::Arc;
+
 use ed25519_dalek::SigningKey;
-use vigil_crdt::LogHead;
 use vigil_crdt::chain::ChainState;
 use vigil_crdt::control::{Adopted, ControlRecord, Entry, Op, Profile};
+use vigil_crdt::memory::{MemoryDisk, MemoryStore};
+use vigil_crdt::testing::prefix;
+use vigil_crdt::{Commit, CommitBlock, Deletion, LogHead, LogStore, Prunable, Summary, Waiver};
 use vigil_model::{
     BodyDigest, Class, ClassSet, ClusterId, Epoch, Hash, Hlc, LogId, LogNumber, NodeId, PreviousEpoch, SignedHeader,
     Timestamp,
@@ -48,6 +52,20 @@ impl Author {
         let mut chain = ChainState::genesis(self.chain.log());
         self.blocks[..seq].iter().for_each(|(header, _)| chain.advance(header));
         Author { chain, blocks: self.blocks[..seq].to_vec(), ..self.clone() }
+    }
+
+    /// Returns the summary of all blocks between the first and `until`, with a waiver by `signer`.
+    pub(crate) fn summary(&self, until: u64, signer: char) -> Arc<Summary> {
+        let log = self.chain.log();
+        let store = MemoryStore::open(MemoryDisk::new()).expect("empty");
+        for ((header, _), local_seq) in self.blocks.iter().cloned().zip(1..) {
+            let blocks = vec![CommitBlock { local_seq, waived: None, header, bodies: Vec::new() }];
+            store.commit(&Commit { blocks, ..Commit::default() }, true).expect("there is room");
+        }
+        store.retire(&log, Class::Logs, &prefix(until), Deletion::Planned).expect("there is room");
+        let waiver = Waiver::sign(log, 1..until, &key(signer));
+        store.prune_headers(&[Prunable::Waived(waiver)], &|| false).expect("there is room");
+        Arc::new(store.pruned(LogNumber(0)).summaries()[0].clone())
     }
 
     pub(crate) fn head(&self, number: u32) -> LogHead {

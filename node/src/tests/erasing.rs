@@ -120,6 +120,7 @@ impl ErasureFixture {
         let log = self.log();
         let peer = node('b');
         let offer = Offer {
+            waived: None,
             id,
             link,
             peer,

@@ -20,6 +20,7 @@ mod script;
 mod start;
 mod transcript;
 mod trouble;
+mod waivers;
 
 use expect_test::{Expect, expect};
 use vigil_crdt::chain::ChainState;

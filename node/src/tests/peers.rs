@@ -260,6 +260,8 @@ impl Stage {
             log: header.header.log,
             seq: header.header.seq,
             header: (!backfill).then_some(header.hash),
+            waived: after(words, "waiver")
+                .map(|by| self.authors[&name].summary(header.header.seq, char::from(by as u8))),
             classes: came,
             listed: if backfill { came } else { listed },
             bytes: after(words, "bytes").unwrap_or(100 * came.iter().count() as u64) as u32,

@@ -179,6 +179,7 @@ impl Cluster<'_> {
             log: incoming.log,
             seq: incoming.seq,
             header: incoming.hash(),
+            waived: None,
             classes: incoming.classes(),
             listed: incoming.listed(),
             bytes: incoming.body_bytes(),

@@ -249,7 +249,12 @@ impl Process {
                     let bodies = self.prepared.get(&job.ticket).expect("a block is written after it was hashed");
                     let header = header.as_ref().clone().sign(&self.key);
                     signatures.signed(&header);
-                    commit.blocks.push(CommitBlock { local_seq: job.local_seq, header, bodies: bodies.clone() });
+                    commit.blocks.push(CommitBlock {
+                        local_seq: job.local_seq,
+                        waived: None,
+                        header,
+                        bodies: bodies.clone(),
+                    });
                     commit.idempotency.extend(rows.iter().cloned());
                 }
                 Work::Store { log, seq, backfill } => {
@@ -260,7 +265,12 @@ impl Process {
                     match backfill {
                         true if lossy => {}
                         true => commit.backfills.push(CommitBackfill { local_seq, log: *log, seq: *seq, bodies }),
-                        false => commit.blocks.push(CommitBlock { local_seq, header: ready.header.clone(), bodies }),
+                        false => commit.blocks.push(CommitBlock {
+                            local_seq,
+                            waived: None,
+                            header: ready.header.clone(),
+                            bodies,
+                        }),
                     }
                 }
             }

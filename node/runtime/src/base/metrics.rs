@@ -47,7 +47,11 @@ fn collect_resources(metrics: &mut Metrics, used: &ResourceStatus) {
         "Blocks that have not been merged into packs yet.",
         used.unmerged_blocks,
     );
-    metrics.gauge("vigil_control_records", "Control records held; they are never removed.", used.control_records);
+    metrics.gauge(
+        "vigil_control_records",
+        "Control records held; compaction removes the obsolete ones.",
+        used.control_records,
+    );
     metrics.gauge("vigil_erasures_pending", "Erasure requests that are unfinished here.", used.pending_erasures);
     metrics.gauge("vigil_rules_window_bytes", "Memory for the counts of window rules.", used.window_bytes);
     let help = "Memory limit for the counts of window rules (rules.memory).";

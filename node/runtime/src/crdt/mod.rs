@@ -2,6 +2,7 @@
 
 pub(crate) mod backup;
 pub(crate) mod cold_storage;
+pub(crate) mod compaction;
 pub(crate) mod dropped;
 pub(crate) mod erased;
 pub(crate) mod former_cluster;

@@ -70,6 +70,9 @@ pub(crate) fn open(settings: &Settings) -> Result<Opened, RunError> {
     let mut identity = Identity::load(dir, &settings.name)?;
     identity.home.contacts.extend(crate::crdt::rebuild::contacts_while_recovering(dir));
     let recovered = store.recovered();
+    if recovered.heads.is_empty() {
+        crate::crdt::compaction::enable_by_default(dir)?;
+    }
     let (control, damaged) = vigil_crdt::control::load_sound(&*store)?;
     for error in &damaged {
         tracing::error!(%error, "a record of membership or access is damaged: it has no effect until it is fetched \

@@ -1,7 +1,7 @@
 //! Prunes the headers of deleted events, so that a small disk does not fill with them (`storage.prune_headers`).
 //!
-//! A new or rebuilt member needs every header of a log to verify it, and gets them from the *keepers*: the members that
-//! prune nothing. A header goes only once enough keepers have it.
+//! A new or rebuilt member needs every header that is not waived, and gets them from the *keepers*: the members that
+//! prune no others. A header goes only once enough keepers have it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use std::time::Duration;
 use crossbeam_channel::Sender;
 use vigil_backend::{Metrics, Status};
 use vigil_crdt::control::Control;
-use vigil_crdt::{CommitError, LogHead, LogStore};
+use vigil_crdt::{CommitError, LogHead, LogStore, Prunable, PrunedHeaders};
 use vigil_gossip::Bound;
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, LogId, NodeId, Timestamp};
@@ -37,6 +37,8 @@ const STARTUP: Duration = Duration::from_secs(30);
 pub(crate) struct Pruning {
     /// `None` if this node prunes nothing now. It may have done so earlier.
     settings: Option<HeaderPruning>,
+    /// The age from which headers go.
+    after: Duration,
     store: Arc<dyn LogStore>,
     members: Arc<Members>,
     shared: Arc<Shared>,
@@ -71,6 +73,7 @@ impl Pruning {
     pub(crate) fn new(foundation: &Foundation) -> Pruning {
         Pruning {
             settings: foundation.settings.storage.header_pruning,
+            after: foundation.settings.storage.prune_after,
             store: foundation.store.clone(),
             members: foundation.members.clone(),
             shared: foundation.shared.clone(),
@@ -81,14 +84,15 @@ impl Pruning {
     fn run_pass(&self, settings: HeaderPruning, declared_at: Timestamp) -> Result<(), CommitError> {
         let read = move |node: &Node| (node.control().clone(), kept_elsewhere(node, settings.copies, declared_at));
         let Some((control, kept)) = inspect(&self.core, &self.shared, read) else { return Ok(()) };
-        let age_ms = i64::try_from(settings.after.as_millis()).unwrap_or(i64::MAX);
+        let age_ms = i64::try_from(self.after.as_millis()).unwrap_or(i64::MAX);
         let cutoff = clock::now().plus_millis(-age_ms);
         let mut chosen = Vec::new();
         for (log, blocks) in kept {
             let Some(head) = self.store.log_head(&log) else { continue };
             match sealed_before(&*self.store, head.number, blocks.min(head.seq + 1), cutoff) {
                 Ok(old) => {
-                    chosen.push((log, ranges::subtract(std::slice::from_ref(&(0..old)), &needed(&control, &head))))
+                    let seqs = ranges::subtract(std::slice::from_ref(&(0..old)), &needed(&control, &head));
+                    chosen.push(Prunable::KeptElsewhere(log, seqs));
                 }
                 Err(error) => tracing::debug!(%log, %error, "the headers of a damaged log wait for its repair"),
             }
@@ -112,7 +116,8 @@ impl Pruning {
             return None;
         }
         let keepers = keepers(&control, me).count();
-        if keepers == 0 && self.pruned_headers() > 0 {
+        let needs_keeper = |pruned: &PrunedHeaders| pruned.summaries().iter().any(|summary| summary.waiver.is_none());
+        if keepers == 0 && self.store.pruned_logs().values().any(needs_keeper) {
             return Some(
                 "no member keeps the headers that this node has pruned, so a new member cannot replicate those logs; \
                  restore a member that kept them from its backup"
@@ -132,7 +137,7 @@ impl Pruning {
 impl Subsystem for Pruning {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         let Some(settings) = self.settings else { return Ok(()) };
-        let interval = (settings.after / 10).clamp(INTERVAL_MIN, INTERVAL_MAX);
+        let interval = (self.after / 10).clamp(INTERVAL_MIN, INTERVAL_MAX);
         let next_pass = Instant::now() + interval.min(STARTUP);
         let passes = Passes { pruning: self.clone(), settings, interval, next_pass, declared_at: None };
         tasks.blocking_worker(Plan::new("pruning").wake_on(tasks.control_changes()).long_rounds(), passes);

@@ -31,6 +31,9 @@ pub(crate) struct CheckJob {
 /// Verifies the signature, decompresses within the limits, and verifies every root.
 pub(crate) fn check(job: Box<CheckJob>, store: &dyn LogStore) -> Outcome {
     let CheckJob { frame, permit, erasures, legal_holds, .. } = *job;
+    if frame.has_forged_waiver() {
+        return Err(Fault::Signature);
+    }
     let backfill = frame.header.is_none();
     let header = match &frame.header {
         Some(header) => {
@@ -61,6 +64,7 @@ pub(crate) fn check(job: Box<CheckJob>, store: &dyn LogStore) -> Outcome {
     let control = std::mem::take(&mut prepared.control);
     if !backfill {
         prepared.header = Some(Box::new(header.clone()));
+        prepared.waived = frame.waived;
     }
     Ok((Checked { header: Box::new(header), control, brought, holes }, Box::new(prepared)))
 }

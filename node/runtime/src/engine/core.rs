@@ -243,6 +243,10 @@ impl Core {
                 self.shared.log_changed.raise();
                 Input::Retired { retired }
             }
+            CoreMessage::Compacted(waived) => {
+                self.shared.log_changed.raise();
+                Input::Compacted(waived)
+            }
             CoreMessage::HandOver(chosen) => Input::HandOver(chosen),
             CoreMessage::Reopen(dropped) => Input::Reopen(dropped),
             CoreMessage::StoreReopened(log) => {

@@ -216,11 +216,11 @@ impl Group {
         let bodies = job.prepared.encoded.clone();
         match job.what {
             Written::Own(header) => {
-                self.commit.blocks.push(CommitBlock { local_seq, header: header.sign(key), bodies })
+                self.commit.blocks.push(CommitBlock { local_seq, waived: None, header: header.sign(key), bodies })
             }
             Written::Foreign => {
                 let header = job.prepared.header.as_deref().expect("a peer's block comes with its header").clone();
-                self.commit.blocks.push(CommitBlock { local_seq, header, bodies });
+                self.commit.blocks.push(CommitBlock { local_seq, waived: job.prepared.waived.clone(), header, bodies });
             }
             Written::Bodies { log, seq } => self.commit.backfills.push(CommitBackfill { local_seq, log, seq, bodies }),
         }

@@ -37,6 +37,7 @@ use crate::base::writing::memory_buffer::MemoryBuffer;
 use crate::crdt::backup::service::BackupService;
 use crate::crdt::cold_storage::subsystem::ColdStorageSubsystem;
 use crate::crdt::cold_storage::{ColdStorage, ColdStorageService};
+use crate::crdt::compaction::Compaction;
 use crate::crdt::former_cluster::FormerCluster;
 use crate::crdt::integrity::audit::{Auditor, DamageReports, HeaderFetcher, Verifier};
 use crate::crdt::integrity::evidence::EvidenceService;
@@ -225,6 +226,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         Box::new(start_record),
         Box::new(evidence.clone()),
         Box::new(Pruning::new(foundation)),
+        Box::new(Compaction::new(foundation, parts.retention.clone())),
         Box::new(replication.clone()),
         Box::new(membership.clone()),
         Box::new(placement.clone()),

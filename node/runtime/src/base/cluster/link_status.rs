@@ -118,6 +118,11 @@ impl LinkTracker {
         if self.0.lock().links.get(&link).is_some_and(|info| info.reads_columns) { Layout::Any } else { Layout::Frames }
     }
 
+    /// Whether the peer at the other end of a link takes summaries in place of waived blocks.
+    pub(crate) fn reads_summaries(&self, link: Link) -> bool {
+        self.0.lock().links.get(&link).is_some_and(|info| info.reads_summaries)
+    }
+
     /// Returns the link status of a peer.
     pub(crate) fn seen(&self, peer: &NodeId) -> PeerLinkState {
         self.0.lock().peers.get(peer).cloned().unwrap_or_default()
@@ -164,6 +169,7 @@ mod tests {
             path: "10.0.0.5:7701".to_owned(),
             dialled: true,
             reads_columns: true,
+            reads_summaries: true,
         }
     }
 

@@ -17,6 +17,11 @@ pub(crate) fn is_outdated(version: &str) -> bool {
     version == EARLIER_RELEASES
 }
 
+/// Whether a version is that of `375b0c6` or an earlier release.
+pub(crate) fn is_earlier(version: &str) -> bool {
+    is_outdated(version) || version == THIRD_RELEASE
+}
+
 impl PeerRows {
     /// Checks that the first restricted member would cut no other member off, as it does with earlier releases.
     pub(crate) fn check_all_know_roles(&self) -> Result<(), ClusterFailure> {
@@ -62,7 +67,7 @@ impl PeerRows {
 
     /// Returns the members whose release neither reads nor writes encrypted objects in cold storage.
     pub(crate) fn members_without_encrypted_objects(&self) -> Vec<NodeId> {
-        self.members_by_version(|version| is_outdated(version) || version == THIRD_RELEASE)
+        self.members_by_version(is_earlier)
     }
 
     /// Returns the members that ran `d8d5714` or an earlier release when they last greeted this process.
@@ -72,12 +77,17 @@ impl PeerRows {
 
     /// Returns the members whose release reads `90m` in a document, but not `1h30m`.
     pub(crate) fn members_with_simple_durations(&self) -> Vec<NodeId> {
-        self.members_by_version(|version| is_outdated(version) || version == THIRD_RELEASE)
+        self.members_by_version(is_earlier)
     }
 
     /// Returns the members whose release does not say which of its backups have erased events.
     pub(crate) fn members_without_backup_reports(&self) -> Vec<NodeId> {
-        self.members_by_version(|version| is_outdated(version) || version == THIRD_RELEASE)
+        self.members_by_version(is_earlier)
+    }
+
+    /// Returns the members whose release cannot fetch a compacted log.
+    pub(crate) fn members_without_summaries(&self) -> Vec<NodeId> {
+        self.members_by_version(is_earlier)
     }
 
     /// Returns the other members that have not greeted this process.

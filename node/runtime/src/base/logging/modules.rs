@@ -54,6 +54,7 @@ pub(super) fn targets(module: LogModule) -> &'static [&'static str] {
             "vigil_runtime::index::indexing",
             "vigil_runtime::index::series",
             "vigil_runtime::crdt::integrity",
+            "vigil_runtime::crdt::compaction",
             "vigil_runtime::crdt::pruning",
             "vigil_runtime::crdt::cold_storage",
             "vigil_runtime::export::lake",

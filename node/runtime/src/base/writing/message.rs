@@ -67,6 +67,8 @@ pub(crate) enum CoreMessage {
     Retire { why: RetireWhy, log: LogId, class: Class, seqs: Ranges, holds: Option<Holds> },
     /// See [`Input::Retired`].
     Retired { retired: Option<Box<Retired>> },
+    /// See [`Input::Compacted`].
+    Compacted(std::collections::BTreeMap<LogId, Ranges>),
     /// See [`Input::HandOver`].
     HandOver(Vec<BodyRanges>),
     /// See [`Input::Reopen`].

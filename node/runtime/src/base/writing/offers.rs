@@ -56,6 +56,7 @@ pub(crate) fn offer_of(frame: &BlockFrame, link: Link, peer: NodeId, pull: Optio
         log: frame.log,
         seq: frame.seq,
         header: frame.header.as_ref().map(|header| header.hash),
+        waived: frame.waived.clone(),
         classes: frame.classes(),
         listed: listed(frame),
         bytes: raw_bytes(frame),

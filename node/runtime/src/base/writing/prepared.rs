@@ -1,7 +1,9 @@
 //! A block on its way from the hashing threads to the writer.
 
+use std::sync::Arc;
+
 use vigil_crdt::control::{self, Entry};
-use vigil_crdt::{EncodedBody, LogStore};
+use vigil_crdt::{EncodedBody, LogStore, Summary};
 use vigil_gossip::Fault;
 use vigil_model::{BodyDigest, Class, Records, SaltSeed, SignedHeader, Timestamp};
 use vigil_node::Checked;
@@ -27,6 +29,8 @@ pub(crate) struct Prepared {
     pub(crate) control: Vec<Entry>,
     /// The header of a peer's block; for our own blocks it is created later.
     pub(crate) header: Option<Box<SignedHeader>>,
+    /// Stands for the blocks before that header.
+    pub(crate) waived: Option<Arc<Summary>>,
     /// When a peer's block was sealed.
     pub(crate) sealed: Timestamp,
     /// Limits the memory used by peers' blocks; released when the block is written or dropped.

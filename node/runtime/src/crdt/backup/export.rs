@@ -12,7 +12,8 @@ use vigil_crdt::archive::{Encoder, Manifest, Stretch};
 use vigil_crdt::limits::ARCHIVE_LOGS_MAX;
 use vigil_crdt::subtrees::Subtrees;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
-use vigil_crdt::{EncodedBody, Layout, LogHead, LogStore, StoreError, Summary};
+use vigil_crdt::{EncodedBody, Layout, LogHead, LogStore, PrunedHeaders, StoreError, Summary};
+use vigil_model::ranges::{self, Ranges};
 use vigil_model::{BlockRef, Class, ClassSet, ClusterId, LogNumber, NodeId};
 
 use crate::base::clock;
@@ -78,8 +79,20 @@ impl SignedBodies for ClosedStore {
 pub(crate) struct Selection {
     store: Arc<dyn LogStore>,
     manifest: Manifest,
-    /// First seq and exclusive end, by log number.
-    stretches: BTreeMap<LogNumber, (u64, u64)>,
+    logs: BTreeMap<LogNumber, SelectedLog>,
+}
+
+struct SelectedLog {
+    /// The selected blocks that have a header. Summaries stand for those in between.
+    seqs: Ranges,
+    pruned: PrunedHeaders,
+}
+
+impl SelectedLog {
+    fn summary_before(&self, seq: u64) -> Option<&Summary> {
+        let is_first = self.seqs.first()?.start == seq;
+        if is_first { None } else { self.pruned.containing(seq - 1) }
+    }
 }
 
 impl Selection {
@@ -92,15 +105,16 @@ impl Selection {
         nodes: &[NodeId],
     ) -> Result<Selection, ClusterFailure> {
         let mut logs = Vec::new();
-        let mut stretches = BTreeMap::new();
+        let mut selected = BTreeMap::new();
         let named = |head: &LogHead| choice.logs.is_empty() || choice.logs.contains(&head.log);
         let meant = |head: &LogHead| nodes.is_empty() || nodes.contains(&head.log.node);
         let mut heads = store.log_heads();
         heads.retain(|head| named(head) && meant(head));
         heads.sort_by_key(|head| head.log);
         for head in heads {
-            if let Some(stretch) = stretch(&*store, &head, choice)? {
-                stretches.insert(head.number, (stretch.first(), stretch.until));
+            let pruned = store.pruned(head.number);
+            if let Some(stretch) = stretch(&*store, &head, &pruned, choice)? {
+                selected.insert(head.number, SelectedLog { seqs: pruned.kept(stretch.first()..stretch.until), pruned });
                 logs.push(stretch);
             }
         }
@@ -121,7 +135,7 @@ impl Selection {
             ));
         }
         let manifest = Manifest { cluster, node, made: clock::now(), classes: choice.classes, logs };
-        Ok(Selection { store, manifest, stretches })
+        Ok(Selection { store, manifest, logs: selected })
     }
 
     /// Streams the archive. An error item ends the stream and leaves the archive without its end marker.
@@ -141,7 +155,7 @@ impl Selection {
     /// Stops early when `take` returns `false`.
     fn write(&self, reader: &dyn SignedBodies, mut take: impl FnMut(Vec<u8>) -> bool) -> Result<(), StoreError> {
         let (mut encoder, mut piece) = Encoder::begin(&self.manifest);
-        let mut left: u64 = self.stretches.values().map(|(first, until)| until - first).sum();
+        let mut left: u64 = self.logs.values().map(|log| ranges::count(&log.seqs)).sum();
         let mut follower = LogFollower::default();
         while left > 0 {
             let pruned = || StoreError::Io("headers were pruned during the export; start it again".to_owned());
@@ -164,7 +178,7 @@ impl Selection {
     }
 
     fn has(&self, block: BlockRef) -> bool {
-        self.stretches.get(&block.log).is_some_and(|(first, until)| (*first..*until).contains(&block.seq))
+        self.logs.get(&block.log).is_some_and(|log| ranges::containing(&log.seqs, block.seq).is_some())
     }
 
     /// Returns each block with its selected bodies, and the number of those that cannot be read.
@@ -172,7 +186,8 @@ impl Selection {
         let mut frames = Vec::new();
         for block in blocks {
             // A header that was pruned since the selection must end the archive with an error.
-            frames.push((BlockFrame::block(held(&*self.store, block.log, block.seq)?, Vec::new()), 0));
+            let frame = BlockFrame::block(held(&*self.store, block.log, block.seq)?, Vec::new());
+            frames.push((frame.after(self.logs[&block.log].summary_before(block.seq)), 0));
         }
         let lists = |frame: &BlockFrame, class| frame.header.iter().any(|signed| signed.header.body(class).is_some());
         for class in self.manifest.classes.iter() {
@@ -195,22 +210,31 @@ impl Selection {
 }
 
 /// Returns the blocks of a log that were sealed in the selected time range; `None` if there are none.
-fn stretch(store: &dyn LogStore, head: &LogHead, choice: &ArchiveSelection) -> Result<Option<Stretch>, ClusterFailure> {
+fn stretch(
+    store: &dyn LogStore,
+    head: &LogHead,
+    pruned: &PrunedHeaders,
+    choice: &ArchiveSelection,
+) -> Result<Option<Stretch>, ClusterFailure> {
     let blocks = head.seq + 1;
     let first = choice.from.map_or(Ok(0), |from| sealed_before(store, head.number, blocks, from)).map_err(damaged)?;
     let until = choice.to.map_or(Ok(blocks), |to| sealed_before(store, head.number, blocks, to)).map_err(damaged)?;
     if first >= until {
         return Ok(None);
     }
-    let pruned = store.pruned(head.number);
-    let is_selected = |summary: &&Summary| first < summary.seqs.end && summary.seqs.start < until;
-    if let Some(summary) = pruned.summaries().iter().rfind(is_selected) {
+    let needs_keeper = |summary: &&Summary| pruned.transferable(summary.seqs.start).is_none();
+    if let Some(summary) = pruned.overlapping(&(first..until)).iter().rfind(needs_keeper) {
         let log = head.log;
         let message = format!("this node has pruned headers of log {log} up to {}", summary.sealed.time());
         let hint = "export on a member that keeps all headers, or choose a later start with --from";
         return Err(fail(FailureKind::Conflict, "headers_pruned", &message, hint));
     }
-    headers::stretch(store, head, &mut Subtrees::default(), first..until).map(Some).map_err(damaged)
+    // A stretch begins and ends with a header.
+    let seqs = pruned.next_kept(first)..pruned.kept_end(until);
+    if seqs.is_empty() {
+        return Ok(None);
+    }
+    headers::stretch(store, head, &mut Subtrees::default(), seqs).map(Some).map_err(damaged)
 }
 
 fn damaged(error: StoreError) -> ClusterFailure {

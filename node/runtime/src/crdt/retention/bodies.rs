@@ -111,8 +111,8 @@ pub(crate) fn listed(
     class: Class,
     seqs: Range<u64>,
 ) -> impl Iterator<Item = BodyInfo> {
-    let missing = &head.missing[usize::from(class.number())];
-    let arrived = without(seqs.start..seqs.end.min(head.seq + 1), missing);
+    let absent = ranges::union(&head.missing[usize::from(class.number())], &store.pruned(head.number).ranges());
+    let arrived = without(seqs.start..seqs.end.min(head.seq + 1), &absent);
     arrived.filter_map(move |seq| BodyInfo::of(&store.header(BlockRef { log: head.number, seq }).ok()??.header, class))
 }
 

@@ -171,6 +171,20 @@ impl Gaps {
         fates
     }
 
+    /// Returns the deleted bodies that the rules of every other member delete too, and that are not in cold storage.
+    pub(crate) fn deleted_by_all(&self, store: &dyn LogStore, members: &Members) -> BTreeMap<(LogId, Class), Ranges> {
+        let deleted = |gap: Gap| {
+            let key = (gap.log, gap.class);
+            let until = match self.fate(members, &gap) {
+                Fate::Irrelevant => u64::MAX,
+                Fate::Elsewhere => self.dropped_by_all.read().get(&key).map_or(0, |all| gap.dropped.retired.min(*all)),
+                Fate::Lost => 0,
+            };
+            (key, ranges::clip(&gap.seqs, 0..until))
+        };
+        gaps(store, &members.snapshot(), |_, _| true).into_iter().map(deleted).collect()
+    }
+
     fn fate(&self, members: &Members, gap: &Gap) -> Fate {
         let policy = self.policy.read().clone();
         let dropped_by_all = self.dropped_by_all.read().get(&(gap.log, gap.class)).copied().unwrap_or(0);

@@ -155,7 +155,7 @@ impl Survey {
         let dropped = head.dropped_seqs(class);
         // A dropped body of an own log still needs attention until its expiry is marked for the other nodes.
         let unmarked = own.as_ref().map(|own| ranges::subtract(&dropped, own.expired)).unwrap_or_default();
-        let finished = ranges::subtract(&dropped, &unmarked);
+        let finished = ranges::union(&ranges::subtract(&dropped, &unmarked), &store.pruned(head.number).waived());
         let segments = self.logs.remove(&(head.log, class)).unwrap_or_default();
         let archived = own.map(|own| own.archived).unwrap_or_default();
         LogSurvey {
@@ -174,23 +174,28 @@ impl Survey {
 
     /// Keeps what was learned about a log for the next pass.
     pub(super) fn close(&mut self, mut log: LogSurvey<'_>) {
-        log.segments.0 = log.segments.0.split_off(&log.first_segment());
+        log.segments.0.retain(|start, _| next_segment(&log.finished, *start) == *start);
         if !log.segments.0.is_empty() {
             self.logs.insert((log.head.log, log.class), log.segments);
         }
     }
 }
 
-impl LogSurvey<'_> {
-    fn first_segment(&self) -> u64 {
-        let first = ranges::containing(&self.finished, 0).map_or(0, |prefix| prefix.end);
-        first - first % SEGMENT_BLOCKS
-    }
+/// Returns the start of the first segment from `start` on that is not `finished` throughout.
+fn next_segment(finished: &[Range<u64>], start: u64) -> u64 {
+    let first = ranges::containing(finished, start).map_or(start, |range| range.end);
+    first - first % SEGMENT_BLOCKS
+}
 
-    /// Returns the seqs of each segment that begins below `until`, from the first that may have bodies.
+impl LogSurvey<'_> {
+    /// Returns the seqs of each segment that begins below `until` and may have bodies.
     pub(super) fn segments(&self, until: u64) -> impl Iterator<Item = Range<u64>> + use<> {
         let end = self.head.seq + 1;
-        let starts = (self.first_segment()..end.min(until)).step_by(SEGMENT_BLOCKS as usize);
+        let finished = self.finished.clone();
+        let first = next_segment(&finished, 0);
+        let starts =
+            std::iter::successors(Some(first), move |start| Some(next_segment(&finished, start + SEGMENT_BLOCKS)));
+        let starts = starts.take_while(move |start| *start < end.min(until));
         starts.map(move |start| start..end.min(start + SEGMENT_BLOCKS))
     }
 

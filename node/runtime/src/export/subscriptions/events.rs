@@ -74,7 +74,8 @@ impl Backlog {
                 time => sealed_before(&*queries.store, *number, blocks, time)?,
             };
             position.add_blocks(*log, 0..earlier);
-            whereabouts.deleted(log).into_iter().for_each(|seqs| position.add_blocks(*log, seqs));
+            let deleted = ranges::union(&whereabouts.deleted(log), &queries.store.pruned(*number).waived());
+            deleted.into_iter().for_each(|seqs| position.add_blocks(*log, seqs));
         }
         Ok(position)
     }

@@ -167,7 +167,16 @@ impl Replicator {
     fn serve(&mut self, link: Link, serve: ServeId, request: Pull) {
         let Some(serving) = self.pending_pulls.remove(&serve) else { return };
         let layout = self.tracker.layout(link);
-        let answer = Answer { link, serve, request, layout, store: self.store.clone(), core: self.core.clone() };
+        let reads_summaries = self.tracker.reads_summaries(link);
+        let answer = Answer {
+            link,
+            serve,
+            request,
+            layout,
+            reads_summaries,
+            store: self.store.clone(),
+            core: self.core.clone(),
+        };
         self.runtime.spawn(answer.send(*serving));
     }
 

@@ -25,6 +25,7 @@ pub(crate) struct Answer {
     pub(crate) request: Pull,
     /// What the peer reads.
     pub(crate) layout: Layout,
+    pub(crate) reads_summaries: bool,
     pub(crate) store: Arc<dyn LogStore>,
     pub(crate) core: Sender<CoreMessage>,
 }
@@ -35,8 +36,9 @@ impl Answer {
         let (frames, mut read) = mpsc::channel(READ_AHEAD);
         let store = self.store.clone();
         let request = self.request.clone();
-        let layout = self.layout;
-        let reading = run_blocking(move || Range { store: &*store, request: &request, layout }.read(&frames));
+        let Answer { layout, reads_summaries, .. } = self;
+        let reading =
+            run_blocking(move || Range { store: &*store, request: &request, layout, reads_summaries }.read(&frames));
         let mut bytes = 0;
         while let Some(frame) = next(&mut read, &mut serving).await {
             bytes += frame.len() as u64;
@@ -90,6 +92,7 @@ struct Range<'a> {
     store: &'a dyn LogStore,
     request: &'a Pull,
     layout: Layout,
+    reads_summaries: bool,
 }
 
 impl Range<'_> {
@@ -125,7 +128,7 @@ impl Range<'_> {
                 return wire::end(next, End::Broken);
             }
             has_sent = true;
-            next += 1;
+            next = frame.seq + 1;
             credit = credit.saturating_sub(length);
             if credit == 0 && next < self.request.until {
                 return wire::end(next, End::Credit);
@@ -138,18 +141,28 @@ impl Range<'_> {
         }
     }
 
-    /// A pull of blocks ends at a pruned header, and the peer turns to another member. A pull of bodies passes over it.
-    fn without_header(&self, at: BlockRef, dropped: &DroppedBodies) -> Read {
-        if self.request.part == Part::Blocks || self.store.pruned(at.log).containing(at.seq).is_none() {
-            return Read::NotHeld;
+    /// A pull of bodies passes over a pruned header. A pull of blocks gets its summary with the next block, or else
+    /// ends, and the peer turns to another member.
+    fn without_header(&self, at: BlockRef, dropped: &DroppedBodies) -> Result<Read, StoreError> {
+        let pruned = self.store.pruned(at.log);
+        if self.request.part == Part::Bodies && pruned.containing(at.seq).is_some() {
+            let is_dropped = self.request.classes.iter().any(|class| dropped.has(at, class));
+            return Ok(if is_dropped { Read::Dropped } else { Read::Nothing });
         }
-        if self.request.classes.iter().any(|class| dropped.has(at, class)) { Read::Dropped } else { Read::Nothing }
+        let Some(summary) = pruned.transferable(at.seq).filter(|_| self.reads_summaries) else {
+            return Ok(Read::NotHeld);
+        };
+        Ok(match self.frame(at.log, summary.seqs.end, dropped)? {
+            Read::Frame(frame) if frame.seq == summary.seqs.end => Read::Frame(Box::new(frame.after(Some(summary)))),
+            // The next block was pruned meanwhile.
+            _ => Read::NotHeld,
+        })
     }
 
     /// Reads the block, or only the bodies, of one seq.
     fn frame(&self, log: LogNumber, seq: u64, dropped: &DroppedBodies) -> Result<Read, StoreError> {
         let at = BlockRef { log, seq };
-        let Some(header) = self.store.header(at)? else { return Ok(self.without_header(at, dropped)) };
+        let Some(header) = self.store.header(at)? else { return self.without_header(at, dropped) };
         let listed: ClassSet = header.header.bodies.iter().map(|body| body.class).collect();
         // The peer may not know of all dropped ranges, and needs the bodies that follow them.
         let kept: ClassSet = listed.iter().filter(|class| !dropped.has(at, *class)).collect();
@@ -160,6 +173,10 @@ impl Range<'_> {
             if let Ok(Some(body)) = self.store.encoded(at, class, self.layout) {
                 bodies.push((class, WireBody::Encoded(body.0)));
             }
+        }
+        // The peer would wait for ever for control records that have just been compacted.
+        if bodies.len() < wanted.iter().count() && self.store.header(at)?.is_none() {
+            return self.without_header(at, dropped);
         }
         let backfill = self.request.part == Part::Bodies;
         if backfill && wanted.is_empty() {

@@ -179,6 +179,9 @@ impl Reading<'_> {
         } else if is_damaged || self.listed_records(block).is_some() {
             // An undamaged one has arrived since it was looked for.
             Lead::Holders
+        } else if control.has_expired(log, self.class, &(seq..seq + 1)) {
+            // Only its summary has reached this node.
+            Lead::Nowhere(Absence::Expired)
         } else {
             Lead::NoBody
         }

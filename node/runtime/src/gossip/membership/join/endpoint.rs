@@ -210,8 +210,12 @@ impl JoinEndpoint {
         check_clock(hello.clock_ms)
     }
 
-    /// Refuses a join that would put a restricted member and an earlier release into one cluster.
+    /// Refuses a join that would put an earlier release into a cluster with compacted logs or restricted members.
     fn check_releases(&self, peer: &NodeId, hello: &Hello) -> Result<(), Refused> {
+        if software::is_earlier(&hello.software) && self.members.snapshot().has_waivers() {
+            let message = "this cluster has compacted its logs, which your release cannot fetch";
+            return Err(Refused::new("version", message, "upgrade the joining node"));
+        }
         let is_restricted = |id: Hash| match self.shared_ticket(&id) {
             Some((_, admission)) => admission.restricted,
             None => self.invites.lock().valid(&id, peer, clock::now()).is_ok_and(|it| it.restricted),
