@@ -95,8 +95,10 @@ impl Runs {
         self.by_id.values()
     }
 
+    /// Returns the runs to list. One whose start is missing cannot go on, and would be shown as running for ever if that
+    /// record never counts, as when a stolen key has signed it.
     pub fn newest_first(&self) -> Vec<&Run> {
-        let mut all: Vec<&Run> = self.all().collect();
+        let mut all: Vec<&Run> = self.all().filter(|run| self.has_started(&run.id)).collect();
         all.sort_by_cached_key(|run| std::cmp::Reverse(run.started()));
         all
     }
