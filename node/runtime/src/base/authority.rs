@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use vigil_crdt::control::Control;
+use vigil_crdt::control::{Control, Member};
 use vigil_model::{EventId, LogId};
 
 use crate::base::cluster::members::Members;
@@ -48,7 +48,10 @@ impl Authority {
         // If a promotion has followed a demotion, the last block is trusted, but some before it are not.
         let has_new_demotion = control.demotions().count() > before.demotions().count();
         let has_been_promoted = has_new_demotion && control.demotions().any(|demotion| control.is_full(&demotion.node));
+        // Detection leaves out the late blocks of a stolen key without asking here, and starts again with the notifier.
+        let has_other_thefts = !stolen_members(&control).eq(stolen_members(&before));
         let has_misjudged = has_been_promoted
+            || has_other_thefts
             || self.last_judged.iter().any(|((log, was), seq)| self.is_trusted(&control, log, *seq) != *was);
         if has_misjudged {
             self.last_judged.clear();
@@ -60,4 +63,9 @@ impl Authority {
         let is_hidden = control.hidden_from(&self.members.me(), log).is_some_and(|from| seq >= from);
         control.is_trusted(log, seq) && !is_hidden
     }
+}
+
+/// Returns the members whose keys are stolen. Each has the positions of its removal.
+fn stolen_members(control: &Control) -> impl Iterator<Item = &Member> {
+    control.members().values().filter(|member| control.is_stolen(&member.node))
 }

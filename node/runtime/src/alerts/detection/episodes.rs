@@ -28,8 +28,12 @@ pub(super) enum FindingsRecord {
     Cursor(Cursor),
 }
 
-/// Parses a record. Returns `None` if it is of another kind or malformed: the bytes are untrusted.
-pub(super) fn read(id: EventId, record: &Record<'_>) -> Option<FindingsRecord> {
+/// Parses a record. Returns `None` if it is of another kind or malformed, since the bytes are untrusted, and if a stolen
+/// key has signed it beyond its removal.
+pub(super) fn read(id: EventId, record: &Record<'_>, me: &NodeId, control: &Control) -> Option<FindingsRecord> {
+    if control.hidden_from(me, &id.log).is_some_and(|from| id.seq >= from) {
+        return None;
+    }
     let author = id.log.node;
     if let Some(finding) = Finding::read(record) {
         // Only the node that ingested an event evaluates the rules on it.

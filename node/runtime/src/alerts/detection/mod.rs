@@ -22,7 +22,7 @@ use vigil_detect::correlate::Revision;
 use vigil_model::{BlockRef, Class, Hash, Timestamp};
 use vigil_respond::Case;
 
-use self::episodes::{EpisodeBuilder, FindingsRecord};
+use self::episodes::{EpisodeBuilder, FindingsRecord, read};
 use self::evaluation::LogEvaluator;
 use super::context::AlertContext;
 use super::findings::{arrived, received};
@@ -244,8 +244,9 @@ impl Detector {
     fn follow_findings(&mut self, now: Timestamp) {
         let Detector { context, episode_builder, findings, seen, .. } = self;
         let control = context.members.snapshot();
+        let me = context.log.node;
         let followed =
-            findings.follow(&*context.store, *seen, now, &mut |_, id, record| match episodes::read(id, record) {
+            findings.follow(&*context.store, *seen, now, &mut |_, id, record| match read(id, record, &me, &control) {
                 Some(FindingsRecord::Finding(finding)) => episode_builder.add_finding(&finding, &control),
                 Some(FindingsRecord::Partial(partial)) => episode_builder.add_partial(&partial, &control),
                 Some(FindingsRecord::Cursor(_)) | None => {}

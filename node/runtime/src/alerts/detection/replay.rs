@@ -25,7 +25,7 @@ impl Detector {
         // Block seq and local sequence number of each cursor in the current log.
         let mut cursors: Vec<(u64, u64)> = Vec::new();
         let episode_builder = &mut self.episode_builder;
-        let mut restore = |local_seq, id: EventId, record: &Record<'_>| match read(id, record) {
+        let mut restore = |local_seq, id: EventId, record: &Record<'_>| match read(id, record, &log.node, &control) {
             Some(FindingsRecord::Finding(finding)) => episode_builder.replay_finding(&finding, &control, now),
             Some(FindingsRecord::Partial(partial)) => {
                 episode_builder.add_partial(&partial, &control);
@@ -57,13 +57,13 @@ impl Detector {
         let control = self.context.members.snapshot();
         let from = episode_builder.reads_from(now);
         let upto = self.seen.max(self.findings.position());
-        ClassReader::replay(Class::Findings, &*self.context.store, 1..=upto, from, &mut |_, id, record| match read(
-            id, record,
-        ) {
+        let me = self.context.log.node;
+        let mut restore = |_: u64, id: EventId, record: &Record<'_>| match read(id, record, &me, &control) {
             Some(FindingsRecord::Finding(finding)) => episode_builder.replay_finding(&finding, &control, now),
             Some(FindingsRecord::Partial(partial)) => episode_builder.add_partial(&partial, &control),
             Some(FindingsRecord::Cursor(_)) | None => {}
-        })
+        };
+        ClassReader::replay(Class::Findings, &*self.context.store, 1..=upto, from, &mut restore)
     }
 
     /// Events ingested just before the previous process ended may not have been evaluated.
