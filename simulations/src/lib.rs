@@ -1,7 +1,7 @@
 //! Runs the node's state machine with a virtual clock, a faulty disk and a faulty network.
 //!
 //! A seed determines everything: clients, limits, and which faults occur how often. A phase of faults is followed by a
-//! calm phase in which everything must converge. There are two worlds: a single node with every kind of disk fault, and
+//! calm phase in which everything must converge. A [`World`] is a single node with every kind of disk fault, or
 //! a cluster of several nodes. Separate checkers verify the invariants (`checkers`, `cluster/checks`); each documents
 //! what it does not verify. There are also stories (`script`) that read as tutorials, deliberate bugs (`mutants`), and
 //! large clusters of replication state machines only (`scale`).
@@ -53,11 +53,13 @@ pub enum World {
     Cluster,
     /// A cluster whose placement rules keep changing, with some members that have local limits.
     Placement,
+    /// Such a cluster with incidents, notifications, workflows, a forwarder and stolen keys.
+    Combined,
 }
 
 impl World {
     /// All worlds.
-    pub const ALL: [World; 3] = [World::Alone, World::Cluster, World::Placement];
+    pub const ALL: [World; 4] = [World::Alone, World::Cluster, World::Placement, World::Combined];
 
     /// Returns the name used on the command line.
     pub fn name(self) -> &'static str {
@@ -65,6 +67,7 @@ impl World {
             World::Alone => "alone",
             World::Cluster => "cluster",
             World::Placement => "placement",
+            World::Combined => "combined",
         }
     }
 }
@@ -138,7 +141,7 @@ pub struct Outcome {
 pub fn run(world: World, seed: u64, tracing: Tracing) -> Outcome {
     let play = |trace: &mut Trace| match world {
         World::Alone => world::World::new(seed, trace).run().map(WorldStats::Alone),
-        World::Cluster | World::Placement => {
+        World::Cluster | World::Placement | World::Combined => {
             Cluster::new(world, seed, trace).run().map(|stats| WorldStats::Cluster(Box::new(stats)))
         }
     };

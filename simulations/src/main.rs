@@ -9,10 +9,10 @@ use vigil_simulations::{SimError, mutants, number, print_line, scale, seeds, sto
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 const USAGE: &str = "\
-vigil-simulations [seeds] [--seeds N] [--from S] [--world alone|cluster|placement] [--jobs N] [--keep-going]
-vigil-simulations replay SEED [--world alone|cluster|placement] [--verbose]
+vigil-simulations [seeds] [--seeds N] [--from S] [--world alone|cluster|placement|combined] [--jobs N] [--keep-going]
+vigil-simulations replay SEED [--world alone|cluster|placement|combined] [--verbose]
 vigil-simulations stories [--bless] [NAME…]
-vigil-simulations mutants [--seeds N]
+vigil-simulations mutants [--seeds N] [NAME…]
 vigil-simulations scale [--bless] [NAME…]";
 
 fn main() -> ExitCode {
@@ -37,7 +37,7 @@ fn run(mut words: Vec<String>) -> Result<bool, SimError> {
         "seeds" => seeds::run_all(&seeds::Request { count: options.seeds.unwrap_or(300), ..options.request }),
         "replay" => seeds::replay(options.seed()?, options.request.world.as_deref(), options.verbose),
         "stories" => stories::run_all(&options.words, options.bless),
-        "mutants" => Ok(mutants::run_all(options.seeds.unwrap_or(400))),
+        "mutants" => mutants::run_all(options.seeds.unwrap_or(400), &options.words),
         "scale" => scale::run_all(&options.words, options.bless),
         other => Err(SimError::invalid(format!("unknown command `{other}`"))),
     }

@@ -2,7 +2,7 @@
 
 use crate::cluster::Cluster;
 use crate::trace::{Trace, Tracing};
-use crate::{World, WorldStats, print_line, watched};
+use crate::{SimError, World, WorldStats, print_line, watched};
 
 /// An injected bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,11 +53,31 @@ pub enum Mutant {
     UnaskedHolders,
     /// Dropped bodies that a member is assigned again are not fetched again.
     NeverReopened,
+    /// An event that is not on this disk gives its incident no labels.
+    LocalLabels,
+    /// Silences do not reach the notifier.
+    IgnoredSilences,
+    /// A page that failed counts as delivered.
+    AssumedPages,
+    /// A notifier does not learn what other members have sent.
+    DeafNotifier,
+    /// No member continues the run of another.
+    NoTakeover,
+    /// Members act on the late blocks of a stolen key.
+    TrustedThief,
+    /// The removal of a stolen key lacks its mark.
+    UnmarkedTheft,
+    /// A forwarder reports what is not on this disk as a gap.
+    LocalForwarder,
+    /// A forwarder moves past a batch that has failed.
+    HastyPosition,
+    /// Forwarders do not ask each other.
+    LoneForwarders,
 }
 
 impl Mutant {
     /// All mutants.
-    pub const ALL: [Mutant; 23] = [
+    pub const ALL: [Mutant; 33] = [
         Mutant::ReportBeforeSync,
         Mutant::NoSync,
         Mutant::AnyBody,
@@ -81,18 +101,48 @@ impl Mutant {
         Mutant::LazySearch,
         Mutant::UnaskedHolders,
         Mutant::NeverReopened,
+        Mutant::LocalLabels,
+        Mutant::IgnoredSilences,
+        Mutant::AssumedPages,
+        Mutant::DeafNotifier,
+        Mutant::NoTakeover,
+        Mutant::TrustedThief,
+        Mutant::UnmarkedTheft,
+        Mutant::LocalForwarder,
+        Mutant::HastyPosition,
+        Mutant::LoneForwarders,
     ];
 
     /// Returns the world in which the bug matters.
     fn world(self) -> World {
-        if matches!(self, Mutant::UnaskedHolders | Mutant::NeverReopened) { World::Placement } else { World::Cluster }
+        match self {
+            Mutant::UnaskedHolders | Mutant::NeverReopened => World::Placement,
+            Mutant::LocalLabels
+            | Mutant::IgnoredSilences
+            | Mutant::AssumedPages
+            | Mutant::DeafNotifier
+            | Mutant::NoTakeover
+            | Mutant::TrustedThief
+            | Mutant::UnmarkedTheft
+            | Mutant::LocalForwarder
+            | Mutant::HastyPosition
+            | Mutant::LoneForwarders => World::Combined,
+            _ => World::Cluster,
+        }
     }
 }
 
-/// Runs each mutant on seed after seed until a check catches it. Returns false if one survives `seeds` seeds.
-pub fn run_all(seeds: u64) -> bool {
+/// Runs each mutant on seed after seed until a check catches it. Returns false if one survives `seeds` seeds. With
+/// `names`, it runs only those mutants.
+pub fn run_all(seeds: u64, names: &[String]) -> Result<bool, SimError> {
+    let named = |name: &String| {
+        let mutant = Mutant::ALL.into_iter().find(|mutant| format!("{mutant:?}") == *name);
+        mutant.ok_or_else(|| SimError::invalid(format!("there is no mutant `{name}`")))
+    };
+    let mutants =
+        if names.is_empty() { Mutant::ALL.to_vec() } else { names.iter().map(named).collect::<Result<_, _>>()? };
     let mut caught = true;
-    for mutant in Mutant::ALL {
+    for mutant in mutants {
         match (0..seeds).find_map(|seed| broken(mutant, seed)) {
             Some((seed, invariant)) => print_line(&format!("{mutant:?}: caught by seed {seed}: {invariant}")),
             None => {
@@ -101,7 +151,7 @@ pub fn run_all(seeds: u64) -> bool {
             }
         }
     }
-    caught
+    Ok(caught)
 }
 
 /// Returns the seed and the invariant, if the mutant violates one in this seed.

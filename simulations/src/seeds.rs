@@ -11,6 +11,8 @@ use crate::{Outcome, Sums, Tracing, Violation, World, print_line, run};
 const REGRESSIONS: &str = include_str!("../regressions.txt");
 /// Upper bound of a random first seed, so that seeds are quick to type.
 const START_MAX: u64 = 1_000_000_000;
+/// Unless it is asked for, the world `combined` runs only one in this many seeds, which keeps the suite short.
+const COMBINED_ONE_IN: u64 = 5;
 /// Interval between progress reports.
 const PROGRESS: Duration = Duration::from_secs(10);
 
@@ -36,9 +38,11 @@ pub fn run_all(request: &Request) -> Result<bool, SimError> {
     let mut jobs: Vec<(World, u64)> = regressions(REGRESSIONS).filter(|(world, _)| worlds.contains(world)).collect();
     let count = request.count;
     let kept = jobs.len();
-    jobs.extend((from..from.saturating_add(count)).flat_map(|seed| worlds.iter().map(move |world| (*world, seed))));
+    let new = (from..from.saturating_add(count)).flat_map(|seed| worlds.iter().map(move |world| (*world, seed)));
+    let is_thinned = |world: World| world == World::Combined && request.world.is_none();
+    jobs.extend(new.filter(|(world, seed)| !is_thinned(*world) || seed.is_multiple_of(COMBINED_ONE_IN)));
     print_line(&format!(
-        "{kept} kept seeds, and {count} of each world from {from} on (again: --from {from} --seeds {count})"
+        "{kept} kept seeds, and {count} new ones from {from} on (again: --from {from} --seeds {count})"
     ));
     let processors = || std::thread::available_parallelism().map_or(1, usize::from);
     let threads = request.jobs.unwrap_or_else(processors).max(1);
@@ -76,7 +80,10 @@ fn worlds(name: Option<&str>) -> Result<Vec<World>, SimError> {
     let Some(name) = name else { return Ok(World::ALL.to_vec()) };
     let world = World::ALL.into_iter().find(|world| world.name() == name);
     Ok(vec![world.ok_or_else(|| {
-        SimError::invalid(format!("there is no world `{name}`; the worlds are `alone` and `cluster`"))
+        SimError::invalid(format!(
+            "there is no world `{name}`; the worlds are {}",
+            World::ALL.map(World::name).join(", ")
+        ))
     })?])
 }
 
@@ -212,6 +219,6 @@ mod tests {
     fn regression_seeds_name_their_world() {
         let kept: Vec<_> = regressions("# why\n269 torn\ncluster 15 lost\n\n").collect();
         assert_eq!(kept, [(World::Alone, 269), (World::Cluster, 15)]);
-        assert!(worlds(Some("moon")).is_err() && worlds(None).is_ok_and(|worlds| worlds.len() == 3));
+        assert!(worlds(Some("moon")).is_err() && worlds(None).is_ok_and(|worlds| worlds.len() == 4));
     }
 }

@@ -17,12 +17,13 @@ Usage: cargo xtask sim [--seeds N] [--from S] [--world W] [--jobs N] [--keep-goi
        cargo xtask sim --replay SEED [--world W] [--verbose]
        cargo xtask sim --suite
        cargo xtask sim stories [--bless] [NAME...]
-       cargo xtask sim mutants [--seeds N]
+       cargo xtask sim mutants [--seeds N] [NAME...]
        cargo xtask sim scale [--bless] [NAME...]
 
   --seeds N      number of seeds (300); for mutants, the most seeds that each may survive
   --from S       the first seed (a random one, which is printed)
-  --world W      `alone`: one node; `cluster`: several; `placement`: several with changing placement; all by default
+  --world W      `alone`: one node; `cluster`: several; `placement`: several with changing placement;
+                 `combined`: also alerts, workflows and forwarding. By default all, and every fifth seed of the last
   --jobs N       number of parallel runs (one per processor)
   --keep-going   continues after a failure, and lists all failures at the end
   --replay SEED  runs only this seed

@@ -59,7 +59,7 @@ impl Cluster<'_> {
     /// Polls whether all nodes are in sync and then idle. If so, runs the final checks and ends the seed.
     pub(crate) fn settled(&mut self) -> CheckResult {
         let since_ms = self.now_ns / MS - self.plan.storm_ms.end;
-        self.after_ms(POLL_MS, Event::Settled);
+        self.after_ms(POLL_MS * self.plan.stretch(), Event::Settled);
         if self.is_quiet()? {
             return Ok(());
         }
@@ -72,6 +72,11 @@ impl Cluster<'_> {
                 }
             }
             return ensure(since_ms < CALM_MS, "all nodes converge once faults stop", || lacking);
+        }
+        if self.plan.has_workers()
+            && let Some(unfinished) = self.settle_workers()?
+        {
+            return if since_ms < CALM_MS { Ok(()) } else { Err(unfinished) };
         }
         if self.rest.is_some() {
             // The backoff between retries grows, so being idle does not prove that a node has nothing left to write.

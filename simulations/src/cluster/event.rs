@@ -46,6 +46,8 @@ pub(crate) enum Event {
     Reopen(ProcessId),
     /// A site proposes what to hand over and what to fetch again.
     Place(usize),
+    /// The workers of a site do a round.
+    Workers(usize),
     /// The retention rules of a site are applied.
     Rules(usize),
     /// The index reports its progress.
@@ -119,6 +121,14 @@ pub(crate) enum Fault {
     Hold,
     /// A placement rule changes.
     Place,
+    /// A member's key is marked as stolen, and it is removed.
+    Theft,
+    /// A host sends an event that the rules match.
+    Alarm,
+    /// The incidents of a host are silenced.
+    Silence,
+    /// The systems outside the cluster fail.
+    Outage,
 }
 
 impl Fault {

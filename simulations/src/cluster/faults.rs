@@ -59,6 +59,11 @@ impl Cluster<'_> {
         if self.plan.has_placement() {
             self.prepare_for_placement(n, &mut site);
         }
+        if self.plan.has_workers() {
+            // Simulated retention would also delete the records of incidents and runs within seconds.
+            site.retention = None;
+            self.after_ms(1, Event::Workers(n));
+        }
         self.after_ms(1_000 + u64::from(age), Event::Rules(n));
         self.sites.push(site);
         let wait = self.random.within(1..50);
@@ -102,6 +107,10 @@ impl Cluster<'_> {
             Fault::Erase => return self.strike_erase(),
             Fault::Place => return self.strike_place(),
             Fault::Hold => return self.strike_hold(),
+            Fault::Theft => return self.strike_theft(),
+            Fault::Alarm => return self.strike_alarm(),
+            Fault::Silence => self.strike_silence(),
+            Fault::Outage => self.strike_outage(),
         }
         Ok(())
     }
@@ -132,7 +141,7 @@ impl Cluster<'_> {
             }
         }
         trace_line!(self, "{inside:?} is cut off, out {out}, in {back}");
-        let lasts = self.random.within(50..3_000);
+        let lasts = self.random.within(50..3_000) * self.plan.stretch();
         self.after_ms(lasts, Event::Heal);
     }
 
@@ -292,13 +301,19 @@ impl Cluster<'_> {
     }
 
     fn strike_remove(&mut self) -> CheckResult {
-        let counted = self.sites.iter().filter(|site| site.counts()).count();
         let (Some(by), Some(target)) = (self.some_member(), self.some_member()) else { return Ok(()) };
-        let fit = by != target && target != 0 && counted > MEMBERS_MIN && self.administers(by);
-        if !fit {
-            return Ok(());
-        }
-        let Some(who) = self.sites[by].who() else { return Ok(()) };
+        self.remover(by, target).map_or(Ok(()), |who| self.remove_site(who, target))
+    }
+
+    /// Returns the process of the site `by`, if it may remove `target` now.
+    pub(crate) fn remover(&self, by: usize, target: usize) -> Option<ProcessId> {
+        let counted = self.sites.iter().filter(|site| site.counts()).count();
+        let is_removable = target != 0 && self.sites[target].counts() && counted > MEMBERS_MIN;
+        self.sites[by].who().filter(|_| is_removable && by != target && self.administers(by))
+    }
+
+    pub(crate) fn remove_site(&mut self, who: ProcessId, target: usize) -> CheckResult {
+        let by = who.site;
         match self.remove(who, target)? {
             Ok(_) => {
                 self.stats.removals += 1;

@@ -19,6 +19,8 @@
 //! - Once all nodes are in sync and nothing is submitted, no node writes another block.
 //! - Removed members stay removed, only clones and removed members stop writing, and every buffer stays within its
 //!   limit.
+//!
+//! The world `combined` adds [`workers`] for alerts, workflows and forwarding, with invariants of their own.
 
 /// Writes a line to the trace.
 macro_rules! trace_line {
@@ -48,6 +50,7 @@ pub(crate) mod stats;
 pub(crate) mod trace_lines;
 pub(crate) mod users;
 pub(crate) mod wire;
+pub(crate) mod workers;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -103,6 +106,7 @@ pub(crate) struct Cluster<'a> {
     pub(crate) message_lines: Vec<String>,
     /// For the sites that are watched, the author and class of every body that has reached them, wanted or not.
     pub(crate) bodies_seen: BTreeMap<usize, BTreeSet<(NodeId, Class)>>,
+    pub(crate) combined: workers::Combined,
 }
 
 impl<'a> Cluster<'a> {
@@ -110,9 +114,12 @@ impl<'a> Cluster<'a> {
         let mut random = Random::new(seed ^ 0x0063_6c75_7374_6572);
         let mut plan = Plan::draw(&mut random);
         let mut rates = Rates::draw(&mut random);
-        if world == World::Placement {
+        if matches!(world, World::Placement | World::Combined) {
             plan.add_placement(&mut random);
             rates.config.handover_delay_ms = random.pick(&[0, 0, 500]);
+        }
+        if world == World::Combined {
+            plan.add_workers(&mut random);
         }
         let weather = Weather::draw(&mut random);
         Cluster::with(plan, rates, weather, random, trace)
@@ -150,6 +157,7 @@ impl<'a> Cluster<'a> {
             listening: false,
             message_lines: Vec::new(),
             bodies_seen: BTreeMap::new(),
+            combined: workers::Combined::default(),
         }
     }
 
@@ -184,6 +192,7 @@ impl<'a> Cluster<'a> {
             Event::Drop(who, front) => self.drop_front(who, front),
             Event::Retire(who) => self.retire_now(who),
             Event::Place(site) => self.placement_pass(site),
+            Event::Workers(site) => self.workers_round(site),
             Event::Reopen(who) => self.reopen_now(who),
             Event::Rules(site) => self.rules(site),
             Event::Erase(who) => self.erase_now(who),

@@ -11,6 +11,9 @@ use crate::cluster::event::Fault;
 use crate::cluster::net::Weather;
 use crate::random::Random;
 
+/// In the world `combined`, faults are this many times as far apart.
+const WORKERS_STRETCH: u64 = 4;
+
 /// Durations of operations, and the configuration of every node.
 #[derive(Clone, Debug)]
 pub(crate) struct Rates {
@@ -72,6 +75,33 @@ impl Plan {
         self.faults.insert(Fault::Place, random.within(likelihood(Fault::Place).1));
     }
 
+    /// Makes a plan of the world `placement` one of `combined`. Turns take seconds, so the storm is stretched, and has
+    /// fewer events. Erasures and wrong clocks are left out, because they would excuse missing pages and labels.
+    pub(crate) fn add_workers(&mut self, random: &mut Random) {
+        self.sites = random.within(4..7) as usize;
+        self.storm_ms.end *= 2;
+        self.client_ms = 500..4_000;
+        self.faults.retain(|fault, _| !matches!(fault, Fault::Erase | Fault::Hold | Fault::Clock | Fault::Snapshot));
+        for fault in [Fault::Cut, Fault::Theft, Fault::Alarm, Fault::Silence, Fault::Outage] {
+            let (percent, every) = likelihood(fault);
+            if random.chance(percent) {
+                self.faults.insert(fault, random.within(every));
+            }
+        }
+        // Rare, so that members are left for the removals during the steps of workflows.
+        self.faults.entry(Fault::Remove).or_insert(20_000);
+        self.faults.values_mut().for_each(|every| *every *= WORKERS_STRETCH);
+    }
+
+    pub(crate) fn has_workers(&self) -> bool {
+        self.faults.contains_key(&Fault::Alarm)
+    }
+
+    /// Returns the factor by which partitions and the pauses between checks are longer than in other worlds.
+    pub(crate) fn stretch(&self) -> u64 {
+        if self.has_workers() { WORKERS_STRETCH } else { 1 }
+    }
+
     pub(crate) fn has_placement(&self) -> bool {
         self.faults.contains_key(&Fault::Place)
     }
@@ -97,6 +127,10 @@ fn likelihood(fault: Fault) -> (u64, Range<u64>) {
         Fault::Erase => (60, 200..1_500),
         Fault::Hold => (40, 300..2_000),
         Fault::Place => (100, 800..3_000),
+        Fault::Theft => (50, 1_500..4_000),
+        Fault::Alarm => (100, 300..700),
+        Fault::Silence => (70, 1_000..4_000),
+        Fault::Outage => (60, 1_000..3_000),
     }
 }
 

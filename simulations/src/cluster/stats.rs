@@ -125,4 +125,30 @@ sums! {
     holds: "holds",
     /// Acknowledged, but lost with the only disk that held them.
     excused: "lost with a disk",
+    /// Keys marked as stolen.
+    thefts: "thefts",
+    /// Late blocks of stolen keys that members hold at the end.
+    hidden: "hidden blocks",
+    /// Blocks whose loss an administrator accepted.
+    losses: "accepted losses",
+    /// Incidents at the end.
+    incidents: "incidents",
+    /// Of these: silenced ones.
+    silenced: "silenced",
+    /// Times that labels were read from another member.
+    labels_fetched: "labels fetched",
+    /// Times that an incident lacked its labels because no holder could be reached.
+    labels_awaited: "labels awaited",
+    /// Pages that arrived.
+    pages: "pages",
+    /// Workflow runs at the end.
+    runs: "runs",
+    /// Members removed between the claim of a step and its report.
+    drivers_removed: "drivers removed",
+    /// Events that the target of the forwarder confirmed.
+    forwarded: "forwarded",
+    /// Bodies that a forwarder read from another member.
+    bodies_fetched: "bodies fetched",
+    /// Blocks that forwarders reported as gaps.
+    gaps: "gaps",
 }

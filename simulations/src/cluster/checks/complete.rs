@@ -6,7 +6,7 @@
 
 use vigil_crdt::control::DeletedBodies;
 use vigil_crdt::{Dropped, LogHead, LogStore};
-use vigil_model::{BlockRef, Class, LogId, Timestamp, ranges};
+use vigil_model::{BlockRef, Class, LogId, NodeId, Timestamp, ranges};
 use vigil_node::LAG_MAX_MS;
 
 use super::dropped::was_dropped;
@@ -36,10 +36,7 @@ impl Cluster<'_> {
         let mut complete_after_deletion = 0;
         for class in [Class::Logs, Class::Audit].into_iter().filter(|class| it.follows(*class)) {
             let coverage = freshness.coverage(process.node.control(), class, now);
-            if !coverage.missing.is_empty()
-                || process.lacks_by_placement(class)
-                || self.lacks_deleted(site, process, class)
-            {
+            if !coverage.missing.is_empty() || process.lacks_by_placement(class) || self.lacks_deleted(process, class) {
                 continue;
             }
             complete += 1;
@@ -65,28 +62,31 @@ impl Cluster<'_> {
     }
 
     /// Whether a site would call an answer incomplete for the bodies that it has deleted.
-    fn lacks_deleted(&self, site: usize, process: &Process, class: Class) -> bool {
+    fn lacks_deleted(&self, process: &Process, class: Class) -> bool {
+        let is_lacking = |head: &LogHead| self.holders_of_deleted(process, head, class).is_some();
+        !self.has(Mutant::SilentGaps) && process.store.log_heads().iter().any(is_lacking)
+    }
+
+    /// Returns the members that a process believes may hold what it has deleted of a log; `None` if nothing is lacking.
+    pub(crate) fn holders_of_deleted(&self, process: &Process, head: &LogHead, class: Class) -> Option<Vec<NodeId>> {
+        let site = process.who.site;
         let control = process.node.control();
         let policy = self.sites[site].storage_policy();
         let now = self.retention_time(site);
-        let is_lacking = |head: &LogHead| {
-            let Some(dropped) = head.dropped.get(&class) else { return false };
-            // Simulated events age from their seal time.
-            let newest = dropped.ranges().last().map_or(0, |last| last.end - 1);
-            let dropped = Dropped { last: sealed(process, &head.log, newest), ..dropped.clone() };
-            let deleted = DeletedBodies {
-                by: process.log.node,
-                policy: &policy,
-                log: head.log,
-                class,
-                dropped: &dropped,
-                seqs: &dropped.ranges(),
-            };
-            let dropped_by_all =
-                process.node.dropped_by_all(&control.possible_holders(&deleted, now), &head.log, class);
-            control.lacking(&deleted, dropped_by_all, now).is_some()
+        let dropped = head.dropped.get(&class)?;
+        // Simulated events age from their seal time.
+        let newest = dropped.ranges().last().map_or(0, |last| last.end - 1);
+        let dropped = Dropped { last: sealed(process, &head.log, newest), ..dropped.clone() };
+        let deleted = DeletedBodies {
+            by: process.log.node,
+            policy: &policy,
+            log: head.log,
+            class,
+            dropped: &dropped,
+            seqs: &dropped.ranges(),
         };
-        !self.has(Mutant::SilentGaps) && process.store.log_heads().iter().any(is_lacking)
+        let dropped_by_all = process.node.dropped_by_all(&control.possible_holders(&deleted, now), &head.log, class);
+        control.lacking(&deleted, dropped_by_all, now)
     }
 
     /// Checks that no other member holds unexpired events that a site has deleted. Returns whether it has deleted any.

@@ -135,7 +135,7 @@ impl Cluster<'_> {
         let forks = self.check_forks(&counted)?;
         self.signatures = signatures;
         self.stats.forks += forks;
-        Ok(())
+        if self.plan.has_workers() { self.check_workers_end() } else { Ok(()) }
     }
 
     /// Returns what a member holds, except events whose erasure was requested: a legal hold may preserve those on some
@@ -293,7 +293,7 @@ fn sequences(process: &Process, log: &LogId, class: Class) -> BTreeSet<u64> {
     held.into_iter().filter(|seq| *seq < blocks).collect()
 }
 
-pub(super) fn body(process: &Process, log: &LogId, seq: u64, class: Class) -> Option<vigil_model::Records> {
+pub(crate) fn body(process: &Process, log: &LogId, seq: u64, class: Class) -> Option<vigil_model::Records> {
     let number = process.store.log_number(log)?;
     process.store.body(BlockRef { log: number, seq }, class).ok().flatten().map(|(_, records)| records)
 }

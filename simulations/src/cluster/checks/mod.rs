@@ -6,9 +6,12 @@ mod done;
 mod dropped;
 mod durable;
 mod erased;
+mod forwarded;
 mod membership;
 mod placed;
+mod responded;
 mod retired;
+mod stolen;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,6 +19,7 @@ use vigil_model::ranges::Ranges;
 use vigil_model::{Class, Hash, LogId, RequestId};
 
 use crate::cluster::searching::OpenedSearch;
+pub(crate) use converged::body;
 use durable::Acknowledged;
 pub(crate) use erased::{live, targets};
 pub(crate) use retired::held_seqs;
