@@ -1,6 +1,7 @@
 //! The position of a tail in terms that every member understands.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use vigil_model::{Hlc, LogId, NodeId, Reader};
 
@@ -30,7 +31,7 @@ pub struct TailEntry {
     /// It has passed everything up to this local sequence number.
     pub local_seq: u64,
     /// It has also passed this many blocks of each log.
-    pub passed_blocks: BTreeMap<LogId, u64>,
+    pub passed_blocks: Arc<BTreeMap<LogId, u64>>,
 }
 
 impl TailMark {

@@ -57,7 +57,7 @@ pub(super) struct Follower {
     /// Everything up to this position was sent or can be skipped.
     passed: TailCursor,
     /// The blocks of each log that another member has sent already.
-    passed_elsewhere: BTreeMap<LogId, u64>,
+    passed_elsewhere: Arc<BTreeMap<LogId, u64>>,
     /// The id of this node.
     node: String,
     marks: Marks,
@@ -106,7 +106,7 @@ impl Follower {
             queue: app.fairness.tails.clone(),
             reference_time,
             writer: Arc::new(Writer { format, node: status.node.clone() }),
-            passed_elsewhere: BTreeMap::new(),
+            passed_elsewhere: Arc::default(),
             node: status.node,
             marks,
             receiver,
@@ -306,7 +306,7 @@ impl Follower {
         let requested: Boxed<'static, _> = match self.unfinished.take() {
             Some(step) => Box::pin(std::future::ready(Ok(step))),
             None => {
-                let after = TailEntry { local_seq: floor, passed_blocks: self.passed_elsewhere.clone() };
+                let after = TailEntry { local_seq: floor, passed_blocks: Arc::clone(&self.passed_elsewhere) };
                 self.backend.upgrade()?.search().tail_step(permitted, order, after, TAIL_CATCH_UP_BYTES)
             }
         };
@@ -364,7 +364,7 @@ impl Follower {
     async fn show_old(&mut self, batches: Vec<TailBatch>) -> Option<Bytes> {
         let mut out = Vec::new();
         let last = batches.last().map(|batch| batch.local_seq);
-        match (self.show(batches, &mut out).await?, last) {
+        match (self.show(self.unpassed(batches), &mut out).await?, last) {
             // Whole blocks are returned, so all bodies up to here were seen, including those of other classes.
             (Shown::All, Some(last)) => self.passed = TailCursor::behind(last),
             (Shown::All, None) => self.behind = false,
@@ -393,7 +393,7 @@ impl Follower {
             Ok(batch) => {
                 self.announce_skipped(&batch, &mut out);
                 let batches = self.with_queued(batch);
-                if self.show(batches, &mut out).await? == Shown::Part {
+                if self.show(self.unpassed(batches), &mut out).await? == Shown::Part {
                     self.behind = true;
                 }
             }
@@ -439,9 +439,14 @@ impl Follower {
         }
     }
 
-    /// Writes the unsent part of some batches. A filter can take seconds, so it runs off the async threads.
-    async fn show(&mut self, mut batches: Vec<TailBatch>, out: &mut Vec<u8>) -> Option<Shown> {
+    /// Drops the batches that another member has sent. A polled step has none, because the node does not fetch them.
+    fn unpassed(&self, mut batches: Vec<TailBatch>) -> Vec<TailBatch> {
         batches.retain(|batch| self.passed_elsewhere.get(&batch.log).is_none_or(|passed| batch.seq >= *passed));
+        batches
+    }
+
+    /// Writes the unsent part of some batches. A filter can take seconds, so it runs off the async threads.
+    async fn show(&mut self, batches: Vec<TailBatch>, out: &mut Vec<u8>) -> Option<Shown> {
         if !batches.iter().any(|batch| self.filter.is_of(batch)) {
             return Some(Shown::All);
         }

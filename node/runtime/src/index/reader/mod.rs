@@ -20,6 +20,7 @@ use vigil_model::{BlockRef, Class, EventId};
 
 pub(crate) use self::reading::{Body, Reading, Want};
 use super::remote::{Remote, Share};
+use super::search::late_blocks::first_uncounted;
 use super::search::source::{FoundEvent, Source};
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
@@ -139,10 +140,9 @@ impl LogReader {
         Ok(lookups.into_iter().map(|lookup| lookup.unwrap_or(Err(Absence::Unknown))).collect())
     }
 
-    /// Whether a block does not count since its author's removal. An erasure still has to find its events.
+    /// Whether a block does not count since its author's removal.
     fn is_uncounted(&self, (log, seq): BlockId, requester: Requester) -> bool {
-        let hidden_from = self.members.snapshot().hidden_from(&self.members.me(), &log);
-        hidden_from.is_some_and(|from| seq >= from) && requester != Requester::Erasure
+        first_uncounted(&self.members, &log, requester).is_some_and(|from| seq >= from)
     }
 
     /// Returns a body as it is stored here, unless an erasure has yet to be carried out on it.

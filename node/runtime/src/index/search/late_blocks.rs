@@ -4,34 +4,34 @@
 use std::collections::BTreeMap;
 
 use vigil_crdt::LogStore;
-use vigil_index::{Posting, Requester, Supervisor};
-use vigil_model::{Class, LogNumber};
+use vigil_index::{Posting, Requester};
+use vigil_model::{Class, LogId, LogNumber};
 
 use crate::base::cluster::members::Members;
 
+/// Returns the seq from which the blocks of a log do not count. An erasure skips none, since it has to destroy their events
+/// too.
+pub(crate) fn first_uncounted(members: &Members, log: &LogId, requester: Requester) -> Option<u64> {
+    if requester == Requester::Erasure { None } else { members.snapshot().hidden_from(&members.me(), log) }
+}
+
 /// For each log that has such blocks on this disk, the seq of the first.
-#[derive(Default)]
 pub(crate) struct HiddenBlocks(BTreeMap<LogNumber, u64>);
 
 impl HiddenBlocks {
     pub(crate) fn on_disk(members: &Members, store: &dyn LogStore) -> HiddenBlocks {
-        let control = members.snapshot();
-        let me = members.me();
+        HiddenBlocks::for_query(members, store, Requester::Node)
+    }
+
+    /// Returns the blocks that a query must skip.
+    pub(crate) fn for_query(members: &Members, store: &dyn LogStore, requester: Requester) -> HiddenBlocks {
         let mut hidden = BTreeMap::new();
         for extent in store.log_extents(Class::Control) {
-            if let Some(from) = control.hidden_from(&me, &extent.log).filter(|from| *from < extent.blocks) {
+            if let Some(from) = first_uncounted(members, &extent.log, requester).filter(|from| *from < extent.blocks) {
                 hidden.insert(extent.number, from);
             }
         }
         HiddenBlocks(hidden)
-    }
-
-    /// Returns the blocks that a query must skip. An erasure skips none, since it has to destroy their events too.
-    pub(crate) fn for_query(members: &Members, store: &dyn LogStore, supervisor: &Supervisor) -> HiddenBlocks {
-        match supervisor.requester() {
-            Requester::Erasure => HiddenBlocks::default(),
-            _ => HiddenBlocks::on_disk(members, store),
-        }
     }
 
     pub(crate) fn is_empty(&self) -> bool {

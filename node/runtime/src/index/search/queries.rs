@@ -268,7 +268,7 @@ impl Queries {
         let unindexed = &self.unindexed;
         let hidden = &*source.hidden;
         let store = &*self.store;
-        let late = HiddenBlocks::for_query(&self.members, store, supervisor);
+        let late = HiddenBlocks::for_query(&self.members, store, supervisor.requester());
         let index = IndexView { snapshot, unindexed, store, buffer_after, hidden, late, cold, supervisor };
         let mut buffer = source.buffer.postings(index.local_seq(), request.permitted.class());
         index.late.remove_from(&mut buffer);

@@ -95,16 +95,17 @@ impl Queries {
     /// See [`vigil_backend::SearchBackend::tail_entry`].
     pub(super) fn tail_entry(&self, mark: &TailMark) -> Result<TailEntry, StoreError> {
         // Read first, because blocks keep arriving.
-        let mut entry = TailEntry { local_seq: self.buffer.local_seq(), passed_blocks: BTreeMap::new() };
+        let mut local_seq = self.buffer.local_seq();
+        let mut passed_blocks = BTreeMap::new();
         for head in self.store.log_heads() {
             let passed = self.blocks_sealed_by(&head, mark.passed_until(&head.log.node))?;
-            entry.passed_blocks.insert(head.log, passed);
+            passed_blocks.insert(head.log, passed);
             let next = BlockRef { log: head.number, seq: self.store.pruned(head.number).next_kept(passed) };
             if let Some(arrival) = self.store.header_local_seq(next)? {
-                entry.local_seq = entry.local_seq.min(arrival - 1);
+                local_seq = local_seq.min(arrival - 1);
             }
         }
-        Ok(entry)
+        Ok(TailEntry { local_seq, passed_blocks: passed_blocks.into() })
     }
 
     fn blocks_sealed_by(&self, head: &LogHead, until: Hlc) -> Result<u64, StoreError> {
