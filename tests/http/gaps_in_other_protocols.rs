@@ -33,6 +33,29 @@ fn lists_say_that_a_member_is_missing() {
 }
 
 #[test]
+fn grafana_gets_no_empty_list_while_a_member_is_missing() {
+    let mut cluster = vigil_tests::Cluster::start(2);
+    let as_grafana = |site: &vigil_tests::Site, path: &str| {
+        site.client().get_with(path, &[], &[("user-agent", "Grafana/12.0.0")]).expect("reachable")
+    };
+    let lists = ["/loki/api/v1/labels", "/loki/api/v1/label/job/values", "/loki/api/v1/series"];
+    let searches = ["/api/search", "/api/v2/search/tag/name/values", "/jaeger/api/traces?service=shop"];
+    for path in lists.iter().chain(&searches) {
+        cluster.sites[0].wait_equal(200, |site| as_grafana(site, path).status);
+    }
+    cluster.sites[1].stop();
+    let site = &cluster.sites[0];
+    for path in lists.iter().chain(&searches) {
+        site.wait_for(path, |site| as_grafana(site, path), |it| it.status == 422 && it.text.contains("site-b"));
+        assert_eq!(site.client().get(path, &[]).expect("reachable").status, 200, "{path}");
+    }
+    site.client().ingest(r#"{"job":"j"}"#);
+    for path in lists {
+        assert_eq!(as_grafana(site, path).json()["warnings"][0], "events of these nodes may be missing: site-b");
+    }
+}
+
+#[test]
 fn counts_respect_the_filter_pipes_of_the_query() {
     let node = Node::start("");
     node.process.client().ingest("{\"message\":\"took 5\"}\n{\"message\":\"took 50\"}\n");

@@ -1,16 +1,25 @@
 //! Reports what a result may lack, for protocols whose responses have no place to say so.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use axum::extract::Request;
-use axum::http::HeaderValue;
+use axum::http::{HeaderValue, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use vigil_backend::{Missing, QueryAnswer};
 
+use crate::http::failure::Failure;
+use crate::routes::query::incomplete;
+
 /// Collects the warnings of all queries that a request runs.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Gaps(Arc<Mutex<Vec<String>>>);
+pub(crate) struct Gaps {
+    warnings: Arc<Mutex<Vec<String>>>,
+    /// Whether events may exist that were not read. Other warnings, as of an accepted loss, leave no such doubt.
+    lacks_events: Arc<AtomicBool>,
+    is_for_grafana: bool,
+}
 
 impl Gaps {
     /// Returns the collector that [`report`] gave to the request.
@@ -21,11 +30,22 @@ impl Gaps {
     /// Records why the answer is incomplete, if it is.
     pub(crate) fn note(&self, answer: &QueryAnswer) {
         self.warn(warnings(answer));
+        self.note_missing(&answer.missing);
     }
 
     /// Records the members whose events may be missing, if there are any.
     pub(crate) fn note_missing(&self, missing: &[Missing]) {
         self.warn(missing_nodes(missing));
+        self.lacks_events.fetch_or(missing.iter().any(|it| !it.is_accepted_loss()), Ordering::Relaxed);
+    }
+
+    /// Grafana shows no warning beside an empty list, but it shows an error, and that withholds nothing.
+    pub(crate) fn refuse_doubtful_empty<T>(&self, found: &[T]) -> Result<(), Failure> {
+        if found.is_empty() && self.is_for_grafana && self.lacks_events.load(Ordering::Relaxed) {
+            let reason = format!("nothing was found, but {}", self.warnings().join("; "));
+            return Err(incomplete(&reason, "see `vigil peers`, or ask a member that has these events"));
+        }
+        Ok(())
     }
 
     /// Records each of these warnings once.
@@ -44,13 +64,17 @@ impl Gaps {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<String>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.warnings.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// Middleware that marks an incomplete response with the headers that `/v1/query` uses for rows without an envelope.
 pub(crate) async fn report(mut request: Request, next: Next) -> Response {
-    let gaps = Gaps::default();
+    let agent = request.headers().get(header::USER_AGENT).and_then(|agent| agent.to_str().ok());
+    // Tempo's gRPC service exists for Grafana, which need not name itself there.
+    let is_for_grafana =
+        agent.is_some_and(|agent| agent.contains("Grafana")) || request.uri().path().starts_with("/tempopb.");
+    let gaps = Gaps { is_for_grafana, ..Gaps::default() };
     request.extensions_mut().insert(gaps.clone());
     let mut response = next.run(request).await;
     let reasons = gaps.warnings().join("; ");

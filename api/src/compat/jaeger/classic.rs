@@ -112,7 +112,9 @@ async fn traces(mut call: Call) -> Result<Envelope<Trace>, Failure> {
         return traces_by_id(&call, ids).await;
     }
     let search = Search::read(&mut call.params)?;
-    converted(&call, call.reader.whole_traces(&search.pipeline, search.time, search.limit).await?).await
+    let found = call.reader.whole_traces(&search.pipeline, search.time, search.limit).await?;
+    call.reader.gaps.refuse_doubtful_empty(&found)?;
+    converted(&call, found).await
 }
 
 /// Loads the traces that the interface compares.

@@ -1,17 +1,23 @@
 //! `{"status":"success","data":…}`: the envelope of most responses.
 
+use std::collections::BTreeSet;
+
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
 use serde_json::Number;
 pub(super) use vigil_query::series::LabelSet;
 
+use super::refused::Refused;
+use crate::compat::gaps::Gaps;
 use crate::http::reply;
 
 /// Envelope of a list or a string.
 #[derive(Serialize)]
 struct Plain<T> {
     status: &'static str,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
     data: T,
 }
 
@@ -58,7 +64,14 @@ pub(super) const CATEGORIZED: &[&str] = &["categorize-labels"];
 
 /// Responds with a list or a string.
 pub(super) fn plain(data: impl Serialize) -> Response {
-    reply::json(StatusCode::OK, &Plain { status: "success", data })
+    reply::json(StatusCode::OK, &Plain { status: "success", warnings: Vec::new(), data })
+}
+
+/// Responds with a list of labels, values or series, and with what it may lack.
+pub(super) fn list(items: BTreeSet<impl Serialize>, gaps: &Gaps) -> Result<Response, Refused> {
+    let data = Vec::from_iter(items);
+    gaps.refuse_doubtful_empty(&data)?;
+    Ok(reply::json(StatusCode::OK, &Plain { status: "success", warnings: gaps.warnings(), data }))
 }
 
 /// Responds with a query result and its warnings.

@@ -25,7 +25,7 @@ pub(super) fn routes(api: &mut Routes) {
             .json::<AnyObject>()
             .about("The values")
             .example(json_text!({ "status": "success", "data": ["web-1"] }));
-        op.responses(&[400, 429, 504], plain_error);
+        op.responses(&[400, 422, 429, 504], plain_error);
     });
 }
 
@@ -42,5 +42,5 @@ async fn label_values(
     let rows = args.whole(selection.query([groups::counted(groups::columns([&label], []), [])])).await?.rows;
     let values: BTreeSet<&str> =
         rows.iter().filter_map(|row| label.selectable_value(&|field| key(row, field))).collect();
-    Ok(envelope::plain(values))
+    envelope::list(values, &args.gaps)
 }

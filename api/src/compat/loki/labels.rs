@@ -33,7 +33,7 @@ fn describe_labels(op: &mut Operation) {
         .json::<AnyObject>()
         .about("The names")
         .example(json_text!({ "status": "success", "data": ["host", "service_name"] }));
-    op.responses(&[400, 429, 504], plain_error);
+    op.responses(&[400, 422, 429, 504], plain_error);
 }
 
 /// Returns the label names.
@@ -42,5 +42,5 @@ async fn labels(State(app): State<Arc<App>>, request: Request) -> Result<Respons
     let range = args.range()?;
     let selection = args.selection(range).await?;
     let streams = groups::streams(&args, &selection, false).await?;
-    Ok(envelope::plain(streams.into_keys().flat_map(LabelSet::into_keys).collect::<BTreeSet<String>>()))
+    envelope::list(streams.into_keys().flat_map(LabelSet::into_keys).collect::<BTreeSet<String>>(), &args.gaps)
 }

@@ -27,7 +27,7 @@ pub(super) fn routes(api: &mut Routes) {
             .json::<AnyObject>()
             .about("The labels of each stream")
             .example(json_text!({ "status": "success", "data": [{ "service_name": "cart" }] }));
-        op.responses(&[400, 429, 504], plain_error);
+        op.responses(&[400, 422, 429, 504], plain_error);
     });
 }
 
@@ -49,5 +49,5 @@ async fn series(State(app): State<Arc<App>>, request: Request) -> Result<Respons
         let selection = Selection::read(&args, selector, range, "").await?;
         series.extend(groups::streams(&args, &selection, false).await?.into_keys());
     }
-    Ok(envelope::plain(series))
+    envelope::list(series, &args.gaps)
 }

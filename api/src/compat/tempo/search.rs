@@ -119,6 +119,7 @@ pub(super) async fn search(mut call: Call) -> Result<SearchResponse, Failure> {
         count => count,
     };
     let mut found = call.reader.search(&pipeline, time, limit, spans_per_set).await?;
+    call.reader.gaps.refuse_doubtful_empty(&found.traces)?;
     if call.is_partial() {
         let warning = (WARNING.to_owned(), Value::from(call.warning()));
         for set in found.traces.iter_mut().flat_map(|trace| &mut trace.sets) {

@@ -137,7 +137,9 @@ pub(super) async fn typed_values(mut call: Call) -> Result<TypedValues, Failure>
     let pipeline = narrowing(&mut call)?;
     let limit = limit(&mut call)?;
     let values = call.reader.values(&attribute_named(&call.subject), &pipeline, time, limit).await?;
-    Ok(TypedValues { tag_values: values.iter().map(typed).collect() })
+    let tag_values: Vec<TypedValue> = values.iter().map(typed).collect();
+    call.reader.gaps.refuse_doubtful_empty(&tag_values)?;
+    Ok(TypedValues { tag_values })
 }
 
 /// Reads a name as TraceQL does or, failing that, as that of an attribute without a scope.
