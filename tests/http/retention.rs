@@ -206,3 +206,20 @@ fn a_keep_rule_extends_retention() {
     assert_eq!(client.count("case:kept"), 10);
     assert_eq!(node.stop().code, Some(0));
 }
+
+#[test]
+fn events_that_stay_with_kept_ones_are_reported() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let rules = "retention: {grace: 0s, logs: {age: 1h}, keep: [{where: 'case:kept', age: 100d}]}";
+    let dir = place.path().join("data");
+    let node = start(&dir, "");
+    let client = node.client();
+    let aged = |numbers, case| vigil_tests::dated_events(numbers, case, -3 * 86_400);
+    client.ingest(&format!("{}\n{}", aged(0..2, "kept"), aged(2..9, "other")));
+    std::fs::write(dir.with_extension("yaml"), rules).expect("writable");
+    let warns = || client.get("/v1/status", &[]).expect("reachable").text.contains("retention cannot delete 7 events");
+    wait("the status warns", warns);
+    assert_eq!(shown(&client)["protected"][0]["others"], 7);
+    std::fs::write(dir.with_extension("yaml"), "retention: {grace: 0s, logs: {age: 1h}}").expect("writable");
+    wait("the warning goes with the events", || client.count("*") == 0 && !warns());
+}

@@ -156,6 +156,9 @@ pub struct Protected {
     pub logs: u64,
     /// The earliest time of that data, RFC 3339.
     pub from: String,
+    /// Events that are due for deletion, and stay only because they share a block with protected ones.
+    #[serde(default)]
+    pub others: u64,
 }
 
 /// A rule that keeps some events longer.

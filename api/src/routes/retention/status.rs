@@ -26,7 +26,7 @@ pub(super) fn routes(api: &mut Routes) {
                 "records": 1000000, "bytes": 268435456, "retired": 250000, "next": { "records": 0, "bytes": 0 },
                 "next_24h": { "records": 33000, "bytes": 8858370 },
                 "next_7d": { "records": 231000, "bytes": 62008590 },
-                "protected": [{ "by": "hold case-7", "logs": 1, "from": "2026-01-01T00:00:00Z" }]
+                "protected": [{ "by": "hold case-7", "logs": 1, "from": "2026-01-01T00:00:00Z", "others": 12 }]
             }],
             "keep": [{ "name": "firewall", "filter": "source:firewall", "age_s": 31536000 }], "free_disk": "5%",
             "made_room": "", "problem": ""

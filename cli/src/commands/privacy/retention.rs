@@ -84,11 +84,14 @@ fn amount(going: Expiring) -> String {
 fn notes(status: &RetentionStatus) -> Vec<String> {
     let mut notes = Vec::new();
     for class in &status.classes {
-        notes.extend(
-            class.protected.iter().map(|it| {
-                format!("{}: {} protects blocks of {} logs, from {} on", class.class, it.by, it.logs, it.from)
-            }),
-        );
+        for it in &class.protected {
+            let mut note =
+                format!("{}: {} protects blocks of {} logs, from {} on", class.class, it.by, it.logs, it.from);
+            if it.others > 0 {
+                note += &format!("; other events in them that outlive their rule: {}", it.others);
+            }
+            notes.push(note);
+        }
     }
     notes.extend(status.keep.iter().map(|rule| {
         format!("keep {}: {} for {}", rule.name, rule.filter, span_round(Duration::from_secs(rule.age_s)))
@@ -118,7 +121,12 @@ mod tests {
             retired: 12,
             next_24h: Expiring { records: 1_000, bytes: 1 << 20 },
             next_7d: Expiring { records: 7_000, bytes: 7 << 20 },
-            protected: vec![Protected { by: "hold case-7".into(), logs: 2, from: "2026-01-01T00:00:00Z".into() }],
+            protected: vec![Protected {
+                by: "hold case-7".into(),
+                logs: 2,
+                from: "2026-01-01T00:00:00Z".into(),
+                others: 0,
+            }],
             ..ClassRetention::default()
         };
         let audit = ClassRetention { class: "audit".into(), ..ClassRetention::default() };

@@ -62,6 +62,15 @@ pub(super) struct Protection {
     pub(super) first: Timestamp,
     /// Whether the body was read. Otherwise it is absent, and only might match.
     pub(super) was_read: bool,
+    /// The events of the body that no guard protects, and that stay with it. Samples of metrics are not counted.
+    pub(super) others: u64,
+    pub(super) is_by_keep_rule: bool,
+}
+
+impl Protection {
+    fn new(by: Arc<str>, until: Timestamp, first: Timestamp) -> Protection {
+        Protection { by, until, first, was_read: true, others: 0, is_by_keep_rule: false }
+    }
 }
 
 impl Guard {
@@ -99,7 +108,7 @@ impl Guard {
     }
 
     fn presumed(&self, body: &BodyInfo, until: Timestamp) -> Protection {
-        Protection { by: self.name.clone(), until, first: body.first, was_read: false }
+        Protection { was_read: false, ..Protection::new(self.name.clone(), until, body.first) }
     }
 
     fn matches(&self, class: Class, record: &Record<'_>) -> bool {
@@ -156,8 +165,7 @@ impl Guards {
         numbering: &Numbering,
     ) -> Option<Protection> {
         let whole = &numbering.whole;
-        let protection =
-            |by: &Arc<str>, until| Protection { by: by.clone(), until, first: whole.first, was_read: true };
+        let protection = |by: &Arc<str>, until| Protection::new(by.clone(), until, whole.first);
         if numbering.is_open {
             return Some(protection(&OPEN_NUMBERING.into(), self.now));
         }
@@ -190,7 +198,7 @@ impl Guards {
         body: &BodyInfo,
     ) -> Option<Protection> {
         let touching: Vec<&Guard> = self.touching(class, body).map(|(guard, _)| guard).collect();
-        let protection = |by: Arc<str>, until| Protection { by, until, first: body.first, was_read: true };
+        let protection = |by: Arc<str>, until| Protection::new(by, until, body.first);
         // Most bodies concern no guard, and are not read.
         let first = touching.first()?;
         let records = match store.body(block, class) {
@@ -201,16 +209,17 @@ impl Guards {
                 return Some(protection(format!("{} ({error})", first.name).into(), self.now));
             }
         };
+        let protects_until = |guard: &Guard, record: &Record<'_>| {
+            let until = guard.covers_until(record.time(), record.time(), body.sealed, self.now);
+            until.filter(|_| guard.matches(class, record))
+        };
         // One event is enough to keep the whole body. When its protection ends, the body is checked again.
-        for guard in touching {
-            for record in records.iter().flatten() {
-                if let Some(until) = guard.covers_until(record.time(), record.time(), body.sealed, self.now)
-                    && guard.matches(class, &record)
-                {
-                    return Some(protection(guard.name.clone(), until));
-                }
-            }
-        }
-        None
+        let (guard, until) = touching.iter().find_map(|guard| {
+            Some((guard, records.iter().flatten().find_map(|record| protects_until(guard, &record))?))
+        })?;
+        let is_unprotected = |record: &Record<'_>| touching.iter().all(|guard| protects_until(guard, record).is_none());
+        let others = records.iter().flatten().filter(is_unprotected).count() as u64;
+        let is_by_keep_rule = matches!(guard.span, Span::Younger(_));
+        Some(Protection { others, is_by_keep_rule, ..protection(guard.name.clone(), until) })
     }
 }

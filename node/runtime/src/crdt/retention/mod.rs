@@ -263,6 +263,7 @@ impl RetentionWorker {
         if self.tracker.take_retry() {
             retention_pass.heads.iter().for_each(|head| self.propose_again(head));
         }
+        *self.tracker.kept_too_long.lock() = report::kept_too_long(&plans);
         for plan in plans {
             stalls.extend(self.propose_plan(&plan, retention_pass.view.control.holds()));
             survey.close(plan.log);

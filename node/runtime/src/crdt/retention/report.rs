@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_backend::{ClassRetention, Expiring, KeepStatus, Protected, RetentionStatus};
 use vigil_crdt::LogStore;
-use vigil_model::units::size_text;
+use vigil_model::units::{events_text, size_text};
 use vigil_model::{Class, Timestamp};
 use vigil_settings::retention_rules::{FreeDisk, Rules};
 
@@ -108,20 +108,35 @@ impl RetentionPass<'_> {
 
 /// Lists the guards that keep bodies which are due, each with its number of logs and their earliest event time.
 fn protected(plans: &[LogPlan<'_>]) -> Vec<Protected> {
-    let mut guards: BTreeMap<&str, (BTreeSet<usize>, Timestamp)> = BTreeMap::new();
+    let mut guards: BTreeMap<&str, (BTreeSet<usize>, Timestamp, u64)> = BTreeMap::new();
     for (number, plan) in plans.iter().enumerate() {
         for protection in plan.log.protections().filter(|protection| protection.was_read) {
-            let (logs, first) = guards.entry(&protection.by).or_insert((BTreeSet::new(), Timestamp::MAX));
+            let (logs, first, others) = guards.entry(&protection.by).or_insert((BTreeSet::new(), Timestamp::MAX, 0));
             logs.insert(number);
             *first = protection.first.min(*first);
+            *others += protection.others;
         }
     }
-    let row = |(by, (logs, first)): (&str, (BTreeSet<usize>, Timestamp))| Protected {
+    let row = |(by, (logs, first, others)): (&str, (BTreeSet<usize>, Timestamp, u64))| Protected {
         by: by.to_owned(),
         logs: logs.len() as u64,
         from: first.to_string(),
+        others,
     };
     guards.into_iter().map(row).collect()
+}
+
+/// Returns a warning if keep rules retain events that they do not match. A hold does so too, but only until its release.
+pub(super) fn kept_too_long(plans: &[LogPlan<'_>]) -> Option<String> {
+    let protections = plans.iter().flat_map(|plan| plan.log.protections());
+    let others: u64 = protections.filter(|it| it.is_by_keep_rule).map(|it| it.others).sum();
+    (others > 0).then(|| {
+        format!(
+            "retention cannot delete {} in blocks that a `keep` rule protects for other events; see `vigil privacy \
+             retention show`, and send the kept source to a node of its own",
+            events_text(others)
+        )
+    })
 }
 
 fn expiring(amount: Amount) -> Expiring {

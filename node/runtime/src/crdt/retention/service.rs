@@ -90,6 +90,7 @@ impl Subsystem for Retention {
         let tracker = &self.tracker;
         let texts = [&tracker.problem, &tracker.last_cleanup].map(|text| text.lock().clone());
         status.warnings.extend(texts.into_iter().filter(|text| !text.is_empty()));
+        status.warnings.extend(tracker.kept_too_long.lock().clone());
         status.warnings.extend(tracker.rules().ambiguous.iter().map(|age| age.warning()));
     }
 

@@ -27,6 +27,8 @@ pub(crate) struct RetentionTracker {
     retry: AtomicBool,
     /// Why retention is paused; empty while it runs.
     pub(crate) problem: Mutex<String>,
+    /// The last pass's warning of events that outlive their rule.
+    pub(super) kept_too_long: Mutex<Option<String>>,
     /// What the passes have learned about the logs.
     pub(super) survey: Mutex<Survey>,
     pub(crate) gaps: Gaps,
@@ -59,6 +61,7 @@ impl RetentionTracker {
     pub(crate) fn set_rules(&self, rules: Rules) {
         if **self.rules.read() != rules {
             *self.rules.write() = Arc::new(rules);
+            *self.kept_too_long.lock() = None;
             self.wake_up();
         }
     }
