@@ -65,6 +65,8 @@ pub const HISTOGRAM_FIELDS_MAX: usize = 16;
 pub const HISTOGRAM_BUCKETS_MAX: usize = 11_000;
 /// Bytes of output at which a tail sends what it has, and reads the rest of its events again.
 pub const TAIL_OUTPUT_BYTES: usize = 4 * 1024 * 1024;
+/// Spans that a tail remembers in order to drop their copies.
+pub const TAIL_RECENT_SPANS_MAX: usize = 16 * 1024;
 /// Bytes of bodies that a resumed tail reads at once while catching up.
 pub const TAIL_CATCH_UP_BYTES: usize = 1024 * 1024;
 

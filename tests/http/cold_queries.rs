@@ -142,6 +142,8 @@ fn every_front_end_answers_as_it_did_from_the_disk() {
     for (cold, warm) in answers(site).iter().zip(&from_disk) {
         assert_eq!(cold, warm);
     }
+    let spans = get(site, "/v1/query", &[("q", "* | stats count()"), ("class", "traces")]);
+    assert_eq!(spans["hints"], json!(["a span in cold storage counts twice if it was sent twice"]));
 }
 
 #[test]

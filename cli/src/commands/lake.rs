@@ -84,6 +84,9 @@ fn show(context: &Context, bytes: &[u8]) -> Result<Exit, Failure> {
         for table in &status.tables {
             writeln!(out, "{:<10} {}", table.class, contents(table))?;
             writeln!(out, "           table {}, version {}, at {}", table.id, table.version, table.location)?;
+            if table.class == "traces" {
+                writeln!(out, "           a span that was sent twice has two rows; count distinct spans")?;
+            }
         }
         for OtherTable { id, class, to, writers } in &status.other_tables {
             let writers = if writers.is_empty() { "no member".to_owned() } else { writers.join(", ") };

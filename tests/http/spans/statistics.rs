@@ -1,7 +1,10 @@
 //! Tests the service map, and the series that PromQL computes from spans.
 
-use serde_json::json;
+use std::io::{BufRead, BufReader};
+
+use serde_json::{Value, json};
 use vigil_tests::remote_write::{Series, now_millis};
+use vigil_tests::spans::Span;
 use vigil_tests::{Client, Cluster, NodeOptions, NodeProcess, run};
 
 use super::{NOON, call, promql, vql};
@@ -69,4 +72,28 @@ fn a_rule_alerts_on_spans_and_knows_when_it_lacks_some() {
     cluster.sites[1].stop();
     cluster.sites[0]
         .wait("it is undecided", |_| here.prometheus("rules", &[]).to_string().contains("lacks spans of there"));
+}
+
+#[test]
+fn a_span_that_was_sent_twice_counts_once_in_tails_hits_and_values() {
+    let place = tempfile::tempdir().expect("a directory");
+    let node = NodeProcess::start(&place.path().join("data"));
+    let client = node.client();
+    let tail = |parameters: &str| {
+        let response = ureq::get(format!("{}/v1/tail?q=*&class=traces{parameters}", node.url)).call();
+        let lines = BufReader::new(response.expect("the tail opens").into_body().into_reader()).lines();
+        let rows = lines.filter_map(|line| serde_json::from_str::<Value>(&line.expect("readable")).ok());
+        rows.filter_map(|row| row["trace_id"].as_str()?.parse::<u64>().ok()).take(2)
+    };
+    let live = tail("");
+    for trace in [1_u64, 1, 2] {
+        client.export_spans(&[Span::root(trace.into(), "cart", NOON + trace)]);
+    }
+    assert_eq!(live.collect::<Vec<_>>(), [1, 2]);
+    assert_eq!(tail(&format!("&since={NOON}")).collect::<Vec<_>>(), [1, 2]);
+
+    let [from, to] = [NOON, NOON + 60].map(|second| second.to_string());
+    let get = |path| client.get(path, &[("class", "traces"), ("from", &from), ("to", &to)]).expect("reachable").json();
+    assert_eq!(get("/v1/values/trace_id")["values"][0]["hits"], 1);
+    assert_eq!(get("/v1/hits")["series"][0]["total"], 2);
 }

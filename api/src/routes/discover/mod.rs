@@ -78,6 +78,7 @@ impl Overview {
     /// Runs the pipes over the events. Returns up to `limit` rows and whether there are more.
     async fn list(&self, pipes: Vec<Pipe>, limit: usize) -> Result<(Vec<Row>, bool, Envelope), Failure> {
         let permitted = self.parsed.permitted(pipes)?;
+        let hints = query::has_copies(permitted.class());
         let request = QueryRequest {
             permitted,
             limit: limit + 1,
@@ -85,7 +86,7 @@ impl Overview {
             cursor: None,
             sensitive: false,
             cold_storage: false,
-            hints: false,
+            hints,
         };
         let answer = run(&self.app, request, self.deadline).await?;
         let (envelope, mut rows, _) = Envelope::of(answer, &self.access, self.began.elapsed());

@@ -39,7 +39,7 @@ pub(crate) use envelope::Envelope;
 pub(crate) use language::fault;
 pub(crate) use parsed_query::{Naming, ParsedQuery, extra_filters, moment, narrow, only_filter, time_range};
 pub(crate) use render::{Format, rows_and};
-pub(crate) use run::{Deadline, Pager, incomplete, run, run_whole};
+pub(crate) use run::{Deadline, Pager, has_copies, incomplete, run, run_whole};
 
 const PARAMETERS: &[&str] = &[
     "q",

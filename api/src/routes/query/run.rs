@@ -6,7 +6,7 @@ use tokio::time::Instant;
 use vigil_backend::{FailureKind, QueryAnswer, QueryRequest};
 use vigil_index::limits::{ANSWER_ROWS_MAX, PAGE_ROWS_MAX};
 use vigil_index::{Cursor, Row};
-use vigil_model::Timestamp;
+use vigil_model::{Class, Timestamp};
 use vigil_query::{PermittedQuery, Pipe};
 
 use crate::app::App;
@@ -41,6 +41,11 @@ pub(crate) async fn run(app: &App, request: QueryRequest, deadline: Deadline) ->
     Ok(deadline.limit(app.backend.search().query(request)).await??)
 }
 
+/// Whether queries of a class need [`QueryRequest::hints`] in order to count each event once, or to say that they could not.
+pub(crate) fn has_copies(class: Class) -> bool {
+    class == Class::Traces
+}
+
 /// Returns the error for a partial result that the client would take for the whole.
 pub(crate) fn incomplete(reason: &str, hint: &'static str) -> Failure {
     refusal(FailureKind::Incomplete, "partial_result", &format!("the result would be incomplete: {reason}"), hint)
@@ -53,7 +58,8 @@ pub(crate) async fn run_whole(
     reference_time: Timestamp,
     deadline: Deadline,
 ) -> Result<QueryAnswer, Failure> {
-    let mut pager = Pager::new(permitted, reference_time, None).with_large_pages(app);
+    let hints = has_copies(permitted.class());
+    let mut pager = Pager { hints, ..Pager::new(permitted, reference_time, None).with_large_pages(app) };
     let mut whole = pager.next(app, deadline).await?.expect("there is a first page");
     let size_of_page = |page: &QueryAnswer| page.answer.rows.iter().map(Row::size).sum();
     let mut memory = app.backend.search().supervise_query().reserve(size_of_page(&whole));
@@ -103,6 +109,7 @@ pub(crate) struct Pager {
     done: bool,
     sensitive: bool,
     cold_storage: bool,
+    hints: bool,
 }
 
 impl Pager {
@@ -117,6 +124,7 @@ impl Pager {
             done: false,
             sensitive: false,
             cold_storage: false,
+            hints: false,
         }
     }
 
@@ -164,7 +172,7 @@ impl Pager {
             sensitive: self.sensitive,
             // Privacy reports and erasures must also cover events in cold storage.
             cold_storage: self.sensitive || self.cold_storage,
-            hints: false,
+            hints: self.hints,
         };
         let page = run(app, request, deadline).await?;
         self.advance(&page.answer.rows, page.answer.cursor.clone());

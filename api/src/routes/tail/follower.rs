@@ -33,7 +33,7 @@ use crate::auth::authenticate::AccessRecheck;
 use crate::http::failure::Failure;
 use crate::limits::TAIL_CATCH_UP_BYTES;
 use crate::middleware::fairness::WorkQueue;
-use crate::routes::query::{Deadline, Pager, incomplete, run};
+use crate::routes::query::{Deadline, Pager, has_copies, incomplete, run};
 
 const SHORTER_PAST: &str = "start at a later time, or narrow the query";
 const NO_HOLDER: &str = "wait until a member that holds these events is back, or start at a later time";
@@ -101,7 +101,7 @@ impl Follower {
         let receiver = app.backend.search().tail();
         let mut follower = Follower {
             backend: Arc::downgrade(&app.backend),
-            filter: Arc::new(BatchFilter { rows: lens, class }),
+            filter: Arc::new(BatchFilter { rows: lens, class, spans: Default::default() }),
             client: requester::current(),
             queue: app.fairness.tails.clone(),
             reference_time,
@@ -210,7 +210,7 @@ impl Follower {
             cursor: None,
             sensitive: false,
             cold_storage: false,
-            hints: false,
+            hints: has_copies(self.filter.class),
         };
         let answer = run(app, request, Deadline::within(app.options.query_timeout)).await?;
         let skipped = self.check_past(&answer)?;

@@ -6,6 +6,7 @@ mod follower;
 mod format;
 mod marks;
 mod pipes;
+mod recent_spans;
 mod several;
 
 use std::convert::Infallible;

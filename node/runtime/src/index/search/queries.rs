@@ -204,6 +204,10 @@ impl Queries {
         let (mut answer, report) =
             self.on_snapshot_of(source, request, &cold, supervisor, |it| it.answer(request, spread.as_ref()))?;
         answer.hints.extend(copies.hint());
+        // Checking them would fetch every object of their time, which the indexes of cold storage are there to avoid.
+        if hides_span_copies(request) && cold.postings(class, &time).next().is_some() {
+            answer.hints.push("a span in cold storage counts twice if it was sent twice".to_owned());
+        }
         let unanswered = report.as_ref().map(|report| report.missing.clone()).unwrap_or_default();
         // Later pages are no more complete than the first, and may lack more.
         coverage.missing.extend(unanswered.iter().cloned());
