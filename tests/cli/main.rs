@@ -15,3 +15,4 @@ mod scrub;
 mod service;
 mod subscriptions;
 mod tokens;
+mod watch;

@@ -3,7 +3,9 @@
 import csv
 import json
 import sys
+import time
 from pathlib import Path
+from types import SimpleNamespace
 
 import openpyxl
 import pyarrow.parquet
@@ -168,3 +170,18 @@ def test_following_sees_each_event_once(backend):
             engine.log(name)
         assert engine.flush(TIMEOUT)
         assert sorted(event.action.operation for event in follower.poll()) == list(names)
+
+
+@pytest.mark.parametrize("backend", [FILE, SQLITE])
+def test_following_sees_an_event_that_arrives_an_hour_late(backend, monkeypatch):
+    engine = make_engine(backend)
+    engine.log("before", security_event=True)
+    clock = SimpleNamespace(time=lambda: time.time() + 3600, monotonic=lambda: 0)
+    monkeypatch.setattr("vigil.query.follow.time", clock)
+    follower = Follower(engine.channel().backend, engine.storage.cipher)
+    engine.log("late")
+    assert engine.flush(TIMEOUT)
+    clock.monotonic = lambda: 60
+    assert [event.action.operation for event in follower.poll()] == ["late"]
+    clock.monotonic = lambda: 120
+    assert follower.poll() == []

@@ -30,7 +30,8 @@ pub(super) fn routes(api: &mut Routes) {
         op.details(
             "Each message is `{\"incident\": …}` or `{\"silence\": …}` with the current state. A slow client misses \
              changes and receives `{\"_skipped\": n}`. After 15 idle seconds the node sends an empty line or a \
-             comment.",
+             comment. The stream starts at the present: after reconnecting, compare with `GET /v1/incidents`, or use a \
+             subscription of incidents, which keeps its position.",
         );
         op.query("format")
             .one_of(&["ndjson", "sse"])

@@ -1,10 +1,11 @@
 //! `vigil alerts watch`: follows changes of incidents and silences, reconnecting when the node restarts.
 
+use std::collections::BTreeMap;
 use std::io::{BufRead, Read, Write};
 use std::time::Duration;
 
 use serde::Deserialize;
-use vigil_backend::{Change, IncidentStatus, SilenceStatus};
+use vigil_backend::{Change, IncidentState, IncidentStatus, SilenceStatus};
 use vigil_client::{Client, Exit, Failure, Stream, StreamError, read_list};
 use vigil_model::limits::RECORD_BYTES_MAX;
 
@@ -17,6 +18,34 @@ use crate::{Context, interrupt};
 const LINE_BYTES_MAX: u64 = RECORD_BYTES_MAX as u64;
 /// Delay between reconnection attempts.
 const RETRY: Duration = Duration::from_secs(1);
+
+/// How many of the latest incidents are compared after a reconnection.
+const COMPARED_MAX: usize = 1_000;
+
+/// The state and last change of the latest incidents, by id. Asking for changes since a time would miss late evidence.
+#[derive(Default)]
+struct Known(BTreeMap<String, (IncidentState, String)>);
+
+impl Known {
+    fn of(incidents: &[IncidentStatus]) -> Known {
+        let mut known = Known::default();
+        incidents.iter().for_each(|incident| known.note(incident));
+        known
+    }
+
+    /// One that finds no room is shown again after a reconnection.
+    fn note(&mut self, incident: &IncidentStatus) {
+        if self.0.len() < 10 * COMPARED_MAX {
+            self.0.insert(incident.id.clone(), (incident.state.clone(), incident.changed.clone()));
+        }
+    }
+
+    fn has(&self, incident: &IncidentStatus) -> bool {
+        self.0
+            .get(&incident.id)
+            .is_some_and(|(state, changed)| *state == incident.state && *changed == incident.changed)
+    }
+}
 
 /// One line of the node's change stream.
 #[derive(Deserialize)]
@@ -34,12 +63,14 @@ pub(super) fn run(context: &Context) -> Result<Exit, Failure> {
     let client = context.client()?;
     interrupt::watch(|| {});
     let mut stream = open(&client).map_err(|why| refused(&client, why))?;
+    let mut known = Known::of(&latest(&client)?);
     loop {
         // The stream was opened first, so no change is missed in between.
         begin(&client, &context.style)?;
-        follow(&mut stream, &context.style)?;
+        follow(&mut stream, &mut known, &context.style)?;
         context.style.note(&format!("-- the connection to {} ended; waiting for the node --", client.base()));
         stream = come_back(&client)?;
+        known = catch_up(&client, &known, &context.style)?;
     }
 }
 
@@ -68,6 +99,25 @@ fn come_back(client: &Client) -> Result<Stream, Failure> {
     }
 }
 
+fn latest(client: &Client) -> Result<Vec<IncidentStatus>, Failure> {
+    read_list(&client.fetch("/v1/incidents", &[("limit", COMPARED_MAX.to_string())])?, "incidents")
+}
+
+/// Prints the incidents that changed while there was no connection, except those that [`begin`] prints.
+fn catch_up(client: &Client, known: &Known, style: &OutputStyle) -> Result<Known, Failure> {
+    let incidents = latest(client)?;
+    if incidents.get(COMPARED_MAX - 1).is_some_and(|oldest| !known.has(oldest)) {
+        print_stderr(&format!("-- changes before those of the latest {COMPARED_MAX} incidents are skipped --"));
+    }
+    let is_open = |it: &IncidentStatus| matches!(it.state, IncidentState::Open | IncidentState::Acknowledged);
+    let mut out = stdout();
+    for incident in incidents.iter().rev().filter(|it| !is_open(it) && !known.has(it)) {
+        write(&Change::Incident(Box::new(incident.clone())), style, &mut out)?;
+    }
+    out.flush()?;
+    Ok(Known::of(&incidents))
+}
+
 /// Prints the open incidents.
 fn begin(client: &Client, style: &OutputStyle) -> Result<(), Failure> {
     let states = ["open", "acknowledged"].map(|state| ("state", state.to_owned()));
@@ -80,7 +130,7 @@ fn begin(client: &Client, style: &OutputStyle) -> Result<(), Failure> {
 }
 
 /// Prints changes until the stream ends for any reason.
-fn follow(stream: &mut Stream, style: &OutputStyle) -> Result<(), Failure> {
+fn follow(stream: &mut Stream, known: &mut Known, style: &OutputStyle) -> Result<(), Failure> {
     let mut text = Vec::new();
     loop {
         text.clear();
@@ -91,7 +141,12 @@ fn follow(stream: &mut Stream, style: &OutputStyle) -> Result<(), Failure> {
         let mut out = stdout();
         match serde_json::from_slice(&text) {
             _ if text.trim_ascii().is_empty() => {}
-            Ok(WatchLine::Change(change)) => write(&change, style, &mut out)?,
+            Ok(WatchLine::Change(change)) => {
+                if let Change::Incident(incident) = &*change {
+                    known.note(incident);
+                }
+                write(&change, style, &mut out)?;
+            }
             Ok(WatchLine::Skipped { count }) => print_stderr(&format!("-- {count} changes skipped --")),
             Err(error) => print_stderr(&format!("cannot parse a line from the node: {error}")),
         }

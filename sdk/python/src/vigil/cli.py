@@ -20,7 +20,7 @@ from vigil.evidence.verification import verify
 from vigil.processing.formatters import printable, to_json, to_terminal
 from vigil.query.api import AuditQuery, chronological
 from vigil.query.export import FORMATS
-from vigil.query.follow import Follower
+from vigil.query.follow import LATENESS_HOURS, Follower
 from vigil.query.language import all_of, equals, parse_query
 from vigil.storage.base import storage_errors
 from vigil.storage.database_storage import DatabaseStorage
@@ -117,6 +117,7 @@ def _tail(args: argparse.Namespace, engine: AuditEngine) -> int:
     follower = Follower(backend, cipher)
     newest = AuditQuery.search(limit=args.limit, **criteria)
     _print_events(newest, args)
+    print(f"Following. Events that arrive over {LATENESS_HOURS} hours late appear only in searches.", file=sys.stderr)
     shown = {event.event_id for event in newest}
     while True:
         time.sleep(_POLL_SECONDS)
