@@ -346,6 +346,12 @@ pub trait LogStore: Send + Sync {
     /// Returns the state stored under an idempotency key.
     fn idempotency(&self, key: &IdempotencyKey) -> Result<Option<IdempotencyRow>, StoreError>;
 
+    /// Visits every readable receipt.
+    fn each_idempotency(&self, visit: &mut dyn FnMut(IdempotencyKey, IdempotencyRow)) -> Result<(), StoreError>;
+
+    /// Stores receipts apart from their blocks. They survive a machine crash once a later commit does.
+    fn put_idempotency(&self, receipts: &[(IdempotencyKey, IdempotencyRow)]) -> Result<(), CommitError>;
+
     /// Drops about `bytes` of the oldest bodies of a class from the front of a log. The class must not be one that all
     /// nodes replicate. Stops before `until` and at the first missing body; headers remain. Durable on return, together
     /// with the new floor, which is returned: no body of the class below it is stored. [`LogStore::reclaim`] frees the

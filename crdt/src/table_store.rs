@@ -390,6 +390,23 @@ impl<E: Engine> LogStore for KeyedStore<E> {
         }
     }
 
+    fn each_idempotency(&self, visit: &mut dyn FnMut(IdempotencyKey, IdempotencyRow)) -> Result<(), StoreError> {
+        let walked = recovery::walk(self.engine(), Table::Idempotency, &[], |key, value| {
+            if let (Ok(hash), Some(receipt)) = (key.try_into(), rows::get_receipt(key, value)) {
+                visit(vigil_model::Hash(hash), receipt);
+            }
+            true
+        });
+        walked.map_err(|error| StoreError::Io(error.why))
+    }
+
+    fn put_idempotency(&self, receipts: &[(IdempotencyKey, IdempotencyRow)]) -> Result<(), CommitError> {
+        let ops = receipts.iter().map(|(key, row)| Op::put(Table::Idempotency, key.0, rows::put_receipt(key, row)));
+        let mut writing = self.writing.lock();
+        self.heal(&mut writing)?;
+        self.engine.write(&ops.collect::<Vec<_>>(), false)
+    }
+
     fn expire_idempotency(&self, before: Timestamp) -> Result<u64, CommitError> {
         let mut writing = self.writing.lock();
         self.heal(&mut writing)?;

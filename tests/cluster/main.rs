@@ -36,6 +36,7 @@ mod removal;
 mod repair;
 mod restricted;
 mod retention;
+mod retries;
 mod schedules;
 mod shared_secret;
 mod tickets;

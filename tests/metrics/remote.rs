@@ -135,7 +135,8 @@ fn settle(cluster: &Cluster, full: &[usize]) {
 
 fn calls_made(site: &Site) -> u64 {
     let text = site.client().get("/metrics", &[]).expect("reachable").text;
-    let lines = text.lines().filter(|line| line.starts_with("vigil_calls_made_total"));
+    // Members ask each other for receipts whenever a link changes.
+    let lines = text.lines().filter(|line| line.starts_with("vigil_calls_made_total") && !line.contains("receipts/"));
     lines.filter_map(|line| line.rsplit(' ').next()?.parse::<u64>().ok()).sum()
 }
 

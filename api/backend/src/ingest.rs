@@ -1,9 +1,11 @@
 //! The interface through which inputs submit events.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use vigil_crdt::{IdempotencyRow, PlacedBlock};
 use vigil_ingest::{Transformed, Transforms};
-use vigil_model::{Class, Hash, Records};
+use vigil_model::{Class, Hash, LogId, Records};
 use vigil_node::{Idempotent, Receipt, Refusal};
 
 use crate::Boxed;
@@ -34,8 +36,27 @@ pub trait IngestBackend: Send + Sync {
     }
 
     /// Looks up the row stored under an idempotency key.
-    fn idempotency(&self, key: Hash) -> Boxed<'static, Result<Option<vigil_crdt::IdempotencyRow>, Refusal>>;
+    fn idempotency(&self, key: Hash) -> Boxed<'static, Result<Option<IdempotencyRow>, Refusal>>;
 
     /// Returns all sources according to the current settings.
     fn sources(&self) -> Arc<vigil_ingest::Sources>;
+}
+
+/// Knows what the earlier attempts of a request have stored, wherever they were made.
+pub trait RetryBackend: Send + Sync {
+    /// Returns the attempts that together hold the start of a request, in its order. A retry continues the last.
+    ///
+    /// `request` is the prefix of [`IdempotencyRow::body`] that identifies the request, and `own` is this node's row.
+    fn attempts(
+        &self,
+        key: Hash,
+        request: Vec<u8>,
+        own: Option<IdempotencyRow>,
+    ) -> Boxed<'static, Result<Vec<IdempotencyRow>, Refusal>>;
+
+    /// Returns the log that this process writes.
+    fn current_log(&self) -> LogId;
+
+    /// Like [`crate::ReplicationBackend::copies`], for any other log: counts the holders beyond the first.
+    fn copies(&self, log: LogId, runs: Vec<PlacedBlock>, wanted: usize, time_limit: Duration) -> Boxed<'static, usize>;
 }

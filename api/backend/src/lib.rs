@@ -150,7 +150,7 @@ pub use forwarding::{ForwarderList, ForwarderState, ForwarderStatus, ForwarderTe
 pub use health::{BackupSchedule, CertificateStatus, ProblemStatus};
 pub use host::{HostGap, HostStatus, SensorState};
 pub use id_prefix::find_by_prefix;
-pub use ingest::{IngestBackend, SubmitOptions};
+pub use ingest::{IngestBackend, RetryBackend, SubmitOptions};
 pub use join::{
     Invite, InviteRequest, InviteState, InviteStatus, JOIN_PASS_PREFIX, JoinOffer, JoinOfferRequest, JoinRequest,
     JoinState, JoinStatus, Uses, WAITING_TO_JOIN,

@@ -70,6 +70,11 @@ pub trait Backend: Send + Sync + 'static {
     /// Takes in events.
     fn ingest(&self) -> &dyn IngestBackend;
 
+    /// Knows the attempts of requests at other members, if the node can have any.
+    fn retries(&self) -> Option<&dyn crate::RetryBackend> {
+        None
+    }
+
     /// Takes in metric samples.
     fn series(&self) -> &dyn crate::SeriesBackend;
 

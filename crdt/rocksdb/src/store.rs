@@ -248,6 +248,14 @@ impl LogStore for RocksStore {
         self.rows.idempotency(key)
     }
 
+    fn each_idempotency(&self, visit: &mut dyn FnMut(IdempotencyKey, IdempotencyRow)) -> Result<(), StoreError> {
+        self.rows.each_idempotency(visit)
+    }
+
+    fn put_idempotency(&self, receipts: &[(IdempotencyKey, IdempotencyRow)]) -> Result<(), CommitError> {
+        self.rows.put_idempotency(receipts)
+    }
+
     fn expire_idempotency(&self, before: Timestamp) -> Result<u64, CommitError> {
         self.rows.expire_idempotency(before)
     }

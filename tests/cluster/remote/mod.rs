@@ -78,7 +78,7 @@ fn wait_until_held(site: &Site, events: u64) {
 }
 
 /// Returns the sum of the samples of a metric whose lines start like this.
-fn metric(site: &Site, start: &str) -> u64 {
+pub(crate) fn metric(site: &Site, start: &str) -> u64 {
     let text = site.client().get("/metrics", &[]).expect("reachable").text;
     let samples: Vec<u64> = text
         .lines()

@@ -53,25 +53,36 @@ pub(crate) async fn ingest(
     let (bytes, _room) = inputs::whole_body(app, headers, body, KEYED_REQUEST_BYTES_MAX).await?;
     let order = IngestOptions { decoder_config: DecoderConfig { keyed: true, ..order.decoder_config }, ..order };
     let request = request_hash(&order.decoder_config, &bytes);
-    let row = app.backend.ingest().idempotency(key).await.map_err(Failure::Refused)?;
-    if row.as_ref().is_some_and(|row| row.body.0[..REQUEST_HASH_BYTES] != request.0[..REQUEST_HASH_BYTES]) {
-        return Err(Failure::Refused(Refusal::KeyReused));
-    }
+    let attempts = earlier_attempts(app, key, request).await.map_err(Failure::Refused)?;
+    let row = attempts.last().cloned();
     if !row.as_ref().is_some_and(|row| row.complete)
         && let Some(transforms) = Transforms::of(&order.decoder_config, order.class)
     {
         let mut intake = Intake::new(order.decoder_config.clone(), order.class, Arc::clone(&app.backend));
         let whole = TransformedBody::of(app, &transforms, &mut intake, &bytes).await?;
-        let mut parts = Parts::new(app, &order, key, whole.hash(request), row.clone())?;
+        let mut parts = Parts::new(app, &order, key, whole.hash(request), row)?;
         for records in whole.chunks {
             parts.take(records).await;
         }
-        return Ok(joined(outcome(app, parts.finish().await, &intake.batch, End::Whole), row));
+        return Ok(joined(outcome(app, parts.finish().await, &intake.batch, End::Whole), attempts));
     }
-    let mut parts = Parts::new(app, &order, key, request, row.clone())?;
+    let mut parts = Parts::new(app, &order, key, request, row)?;
     let intake = decode(app, order, &bytes, &mut parts).await;
     let submitter = parts.finish().await;
-    Ok(joined(outcome(app, submitter, &intake.batch, End::Whole), row))
+    Ok(joined(outcome(app, submitter, &intake.batch, End::Whole), attempts))
+}
+
+/// Returns the attempts that have stored the start of the request, here or at other members, in its order.
+async fn earlier_attempts(app: &App, key: Hash, request: Hash) -> Result<Vec<IdempotencyRow>, Refusal> {
+    let request = &request.0[..REQUEST_HASH_BYTES];
+    let own = app.backend.ingest().idempotency(key).await?;
+    if own.as_ref().is_some_and(|row| !row.body.0.starts_with(request)) {
+        return Err(Refusal::KeyReused);
+    }
+    match app.backend.retries() {
+        Some(retries) => retries.attempts(key, request.to_vec(), own).await,
+        None => Ok(own.into_iter().collect()),
+    }
 }
 
 /// Hashes the body and the decoder config. Both must match for a retry, or the records before the resume position would
@@ -207,14 +218,14 @@ impl Parts {
     }
 }
 
-/// Merges in what an earlier attempt stored. A receipt lists blocks of only one log, the newest.
-fn joined(mut outcome: Outcome, row: Option<IdempotencyRow>) -> Outcome {
-    let Some(row) = row else { return outcome };
-    outcome.replayed = row.complete;
-    if outcome.log.is_none_or(|log| log == row.log) {
+/// Merges in what earlier attempts stored. A receipt lists blocks of only one log, the newest.
+fn joined(mut outcome: Outcome, mut attempts: Vec<IdempotencyRow>) -> Outcome {
+    outcome.replayed = attempts.last().is_some_and(|row| row.complete);
+    if let Some(row) = attempts.pop_if(|row| outcome.log.is_none_or(|log| log == row.log)) {
         outcome.log = Some(row.log);
         outcome.blocks.extend(row.blocks);
     }
+    outcome.unlisted = attempts.into_iter().map(|row| (row.log, row.blocks)).collect();
     outcome
 }
 

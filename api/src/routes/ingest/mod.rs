@@ -95,7 +95,7 @@ pub(super) fn routes(api: &mut Routes) {
             "1 to 255 visible characters. A request with this key is applied once within 24 hours: a repeat returns \
              the same receipt, resumes an interrupted attempt, or gets 429 while the first attempt is running. The \
              same key with another body or other parameters gets 422 `key_reused`. The body is buffered, so it may \
-             have at most 32 MiB",
+             have at most 32 MiB. Every full member that has received the first attempt recognises a repeat",
         );
         op.required_body()
             .media("application/x-ndjson")
@@ -271,6 +271,7 @@ fn outcome(app: &App, submitter: Submitter, batch: &Batch, end: End) -> Outcome 
         valid: batch.accepted() + batch.dropped(),
         log: submitter.log,
         blocks: submitter.blocks,
+        unlisted: Vec::new(),
         rejects: batch.rejects().clone(),
         refused,
         refused_events,

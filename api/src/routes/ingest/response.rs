@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::Response;
+use futures::future::join_all;
 use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::{Backend, ClassName};
@@ -50,7 +51,7 @@ struct ReceiptBody {
     log: String,
     blocks: Vec<BlockBody>,
     /// `reached` is 1 if the events are on this node's disk, and 0 if `storage.sync: interval` has not synced them yet.
-    /// Peers are counted only if `replicas` was given.
+    /// Peers are counted only if `replicas` was given. For a retry at another member, any holder stands for this node.
     durable: Durable,
 }
 
@@ -96,6 +97,8 @@ pub(crate) struct Outcome {
     pub(crate) log: Option<LogId>,
     /// The blocks of `log` that hold the accepted records.
     pub(crate) blocks: Vec<PlacedBlock>,
+    /// The accepted records that earlier attempts stored in other logs.
+    pub(crate) unlisted: Vec<(LogId, Vec<PlacedBlock>)>,
     /// Lines that could not be parsed as events.
     pub(crate) rejects: Rejects,
     /// Events that the node refused, and the reason if the rest of the body was not read.
@@ -118,9 +121,14 @@ impl Outcome {
     /// Waits until `requested` peers hold the accepted records or the timeout expires.
     pub(crate) async fn await_copies(&mut self, backend: &dyn Backend, requested: u32, time_limit: Duration) {
         let Some(log) = self.log else { return };
-        let blocks = merged(std::mem::take(&mut self.blocks));
-        let reached = backend.replication().copies(log, blocks.clone(), requested as usize, time_limit).await;
-        self.blocks = blocks;
+        let mut waits = Vec::new();
+        for (log, blocks) in self.unlisted.iter().cloned().chain([(log, merged(self.blocks.clone()))]) {
+            waits.push(match backend.retries().filter(|retries| retries.current_log() != log) {
+                Some(retries) => retries.copies(log, blocks, requested as usize, time_limit),
+                None => backend.replication().copies(log, blocks, requested as usize, time_limit),
+            });
+        }
+        let reached = join_all(waits).await.into_iter().min().unwrap_or(0);
         self.peers = Some(Peers { requested, reached: u32::try_from(reached).unwrap_or(u32::MAX) });
     }
 

@@ -5,7 +5,7 @@ metadata:
   labels: {{- include "vigil.labels" . | nindent 4 }}
 spec:
   selector: {{- include "vigil.storeLabels" . | nindent 4 }}
-  # Only the node that got a request knows its Idempotency-Key, and pages are cheapest on the node that began them.
+  # Pages are cheapest on the node that began them.
   sessionAffinity: ClientIP
   ports:
     - {name: http, port: 8080}

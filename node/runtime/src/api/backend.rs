@@ -60,6 +60,7 @@ pub(crate) struct LiveNode {
 
     // The implementations of the backend traits.
     pub(crate) ingest: Ingest,
+    pub(crate) retries: crate::ingest::retries::Retries,
     pub(crate) series: SeriesStore,
     pub(crate) promql: Promql,
     pub(crate) traces: Traces,
@@ -162,6 +163,10 @@ impl Backend for LiveNode {
 
     fn ingest(&self) -> &dyn IngestBackend {
         &self.ingest
+    }
+
+    fn retries(&self) -> Option<&dyn vigil_backend::RetryBackend> {
+        Some(&self.retries)
     }
 
     fn series(&self) -> &dyn vigil_backend::SeriesBackend {

@@ -113,6 +113,11 @@ pub const SPANS_CHECKED_FOR_COPIES_MAX: usize = 2_000_000;
 /// Ranges of one log in which a holder names the bodies of spans that may match a query.
 pub(crate) const MATCHING_RANGES_MAX: usize = 1_024;
 
+/// Runs of records in the receipts that a node keeps ready for other members. Most receipts have one.
+pub(crate) const RECENT_RECEIPT_RUNS_MAX: usize = 16 * 1024;
+/// Members that follow this node's receipts. Each takes one of the calls that a node serves at a time.
+pub(crate) const RECEIPT_FOLLOWERS_MAX: usize = 128;
+
 /// Cached host names of addresses.
 pub const NAMES_KEPT_MAX: usize = 64 * 1024;
 /// Addresses queued for a name lookup; beyond this, an event gets no name.

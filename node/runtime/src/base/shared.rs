@@ -13,6 +13,7 @@ use crate::base::health::Health;
 use crate::base::os::disk_usage::DiskUsage;
 use crate::base::restore_marker::Restored;
 use crate::base::worker::{Latch, Signal, Workers};
+use crate::base::writing::receipts::RecentReceipts;
 
 /// Shared state of one process.
 pub(crate) struct Shared {
@@ -42,6 +43,7 @@ pub(crate) struct Shared {
     pub(crate) log_changed: Signal,
     /// Raised when the node's own settings have been applied, at the start and at each reload.
     pub(crate) settings_changed: Signal,
+    pub(crate) receipts: RecentReceipts,
     /// Why this node is fenced; empty while it writes.
     pub(crate) fenced: Mutex<String>,
     /// The node's own problems, which open incidents.
@@ -108,6 +110,7 @@ impl Shared {
             stopped: Latch::default(),
             log_changed: Signal::default(),
             settings_changed: Signal::default(),
+            receipts: RecentReceipts::default(),
             fenced: Mutex::new(String::new()),
             health: Health::default(),
             sources: RwLock::new(Arc::new(vigil_ingest::Sources::usual())),

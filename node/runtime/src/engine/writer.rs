@@ -156,6 +156,8 @@ impl Writer {
 
     fn commit(&self, group: Group, unsynced: &mut Option<Unsynced>) -> bool {
         let (first, last) = group.first.zip(group.last).expect("a group holds at least the job that opened it");
+        // Before the write, so that they reach the members ahead of their blocks. Without those they have no effect.
+        self.shared.receipts.add(&group.commit.idempotency);
         let written = self.store.commit(&group.commit, self.interval.get().is_none());
         if written.is_ok() {
             self.backfilled.borrow_mut().extend(group.commit.backfills.iter().map(|backfill| backfill.log));

@@ -4,3 +4,4 @@ pub(crate) mod fleet;
 pub(crate) mod inputs;
 pub(crate) mod models;
 pub(crate) mod plugins;
+pub(crate) mod retries;

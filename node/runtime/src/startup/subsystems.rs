@@ -75,6 +75,7 @@ use crate::ingest::fleet::{self, FleetService};
 use crate::ingest::inputs::InputState;
 use crate::ingest::models::{ModelService, Models};
 use crate::ingest::plugins::PluginMonitor;
+use crate::ingest::retries::Retries;
 use crate::node::access::service::AccessService;
 use crate::node::briefing::Briefing;
 use crate::node::documents::control_log::ControlLog;
@@ -153,6 +154,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let refill = Refill::new(foundation, verifier.auditor.tracker.clone(), parts.rocks.options().clone());
     let replication = Replication::new(foundation, parts.copies);
     let retention = Retention::new(foundation, parts.retention.clone(), last_sealed);
+    let retries = Retries::new(foundation, queries.reader.clone());
     let scraping = Scraping::new(foundation, series.clone());
     let search = SearchService::new(queries.clone(), parts.live);
 
@@ -245,6 +247,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         Box::new(fleet.clone()),
         Box::new(forwarding.clone()),
         Box::new(models.clone()),
+        Box::new(retries.clone()),
         Box::new(input_state.clone()),
         // Stops first, so that no call reaches a subsystem that has stopped.
         Box::new(foundation.calls.clone()),
@@ -260,6 +263,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         started: (clock::now(), Instant::now()),
         subsystems,
         ingest: Ingest::new(foundation),
+        retries,
         series,
         promql,
         traces,

@@ -24,6 +24,7 @@ pub(super) fn targets(module: LogModule) -> &'static [&'static str] {
             "vigil_runtime::ingest::fleet",
             "vigil_runtime::export::forwarding",
             "vigil_runtime::ingest::models",
+            "vigil_runtime::ingest::retries",
             "vigil_runtime::index::scraping",
             "vigil_runtime::alerts::uptime",
             "vigil_ingest_tokio",

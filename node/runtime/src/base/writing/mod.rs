@@ -6,3 +6,4 @@ pub(crate) mod memory_buffer;
 pub(crate) mod message;
 pub(crate) mod offers;
 pub(crate) mod prepared;
+pub(crate) mod receipts;
