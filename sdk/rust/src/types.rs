@@ -87,7 +87,7 @@ pub struct Durable {
 pub struct Receipt {
     pub blocks: Vec<ReceiptBlock>,
     /// `reached` is 1 if the events are on this node's disk, and 0 if `storage.sync: interval` has not synced them yet.
-    /// Peers are counted only if `replicas` was given.
+    /// Peers are counted only if `replicas` was given. For a retry at another member, any holder stands for this node.
     pub durable: Durable,
     pub log: String,
 }

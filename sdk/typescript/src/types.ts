@@ -59,7 +59,7 @@ export interface Receipt {
   blocks: ReceiptBlock[];
   /**
    * `reached` is 1 if the events are on this node's disk, and 0 if `storage.sync: interval` has not synced them yet.
-   * Peers are counted only if `replicas` was given.
+   * Peers are counted only if `replicas` was given. For a retry at another member, any holder stands for this node.
    */
   durable: Durable;
   log: string;

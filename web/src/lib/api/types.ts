@@ -3098,6 +3098,8 @@ export type Protected = {
   from: string;
   /** Number of logs whose oldest data it protects. */
   logs: number;
+  /** Events that are due for deletion, and stay only because they share a block with protected ones. */
+  others: number;
 };
 
 /** Who signed an event, and who holds it. */
@@ -3238,7 +3240,7 @@ export type RebuildStatus = {
 
 export type Receipt = {
   blocks: ReceiptBlock[];
-  /** `reached` is 1 if the events are on this node's disk, and 0 if `storage.sync: interval` has not synced them yet. Peers are counted only if `replicas` was given. */
+  /** `reached` is 1 if the events are on this node's disk, and 0 if `storage.sync: interval` has not synced them yet. Peers are counted only if `replicas` was given. For a retry at another member, any holder stands for this node. */
   durable: Durable;
   log: string;
 };

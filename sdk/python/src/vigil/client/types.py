@@ -68,7 +68,7 @@ class Receipt(TypedDict):
     log: str
     blocks: List[ReceiptBlock]
     # `reached` is 1 if the events are on this node's disk, and 0 if `storage.sync: interval` has not synced them yet.
-    # Peers are counted only if `replicas` was given.
+    # Peers are counted only if `replicas` was given. For a retry at another member, any holder stands for this node.
     durable: Durable
 
 
