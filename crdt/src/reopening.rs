@@ -9,6 +9,7 @@ use std::sync::Arc;
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{BlockRef, Class, LogId, LogNumber, Reader, Timestamp, put_varint};
 
+use crate::LogStore;
 use crate::dropped::Dropped;
 use crate::engine::{Engine, Op, Table};
 use crate::missing::Missing;
@@ -135,9 +136,11 @@ impl<E: Engine> KeyedStore<E> {
             let header = self.readable_header(BlockRef { log, seq: *seq });
             header.is_none_or(|signed| signed.header.body(class).is_some())
         };
-        let start = seqs.clone().find(lists)?;
+        let pruned = self.pruned(log);
+        let start = pruned.kept(seqs.clone()).into_iter().flatten().find(lists)?;
         let end = row.chain.next_seq();
-        let next = (seqs.end..end).find(|seq| row.has_dropped(class, *seq) || lists(seq));
+        let next =
+            pruned.kept(seqs.end..end).into_iter().flatten().find(|seq| row.has_dropped(class, *seq) || lists(seq));
         Some(start..next.unwrap_or(end))
     }
 }

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use vigil_crdt::replica::ForkProof;
 use vigil_gossip::{Event, Fault, GossipEffect, Link};
 use vigil_model::limits::{BLOCK_RECORDS_MAX, BODY_BYTES_MAX};
-use vigil_model::{Class, ClassSet, Hash, LogId, SignedHeader};
+use vigil_model::{Class, ClassSet, Hash, SignedHeader};
 
 use crate::clock::Elapsed;
 use crate::effect::{Effect, Effects};

@@ -177,6 +177,21 @@ fn a_newcomer_gets_the_log_of_a_removed_founder_that_another_member_has_compacte
 }
 
 #[test]
+fn an_author_keeps_the_headers_of_events_that_another_member_keeps_longer() {
+    let keeps_nothing = "retention: {grace: 0s, logs: {age: 10s}}\nstorage: {prune_headers_after: 1s}\n";
+    let keeps_old = at_once("auto").replace("host:kept", "host:old");
+    let mut cluster = Cluster::with_settings(&[("author", ""), ("keeper", &keeps_old)]);
+    send_expired(&cluster.sites[0], 30);
+    cluster.sites[1].wait_equal(30, |site| site.client().count("*"));
+    cluster.sites[0].restart_with_settings(keeps_nothing);
+    cluster.sites[0].wait_equal(2, |site| control_records(site, "compaction.allow"));
+    cluster.sites[0].wait("it marks them", |site| control_records(site, "retention.mark") > 0);
+    // Long enough for several passes.
+    std::thread::sleep(Duration::from_secs(4));
+    assert_eq!(pruned_blocks(&cluster.sites[0]), 0);
+}
+
+#[test]
 fn nothing_is_compacted_until_a_member_of_an_earlier_release_is_upgraded_and_agrees() {
     if !releases_are_available() {
         return;

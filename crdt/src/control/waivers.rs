@@ -61,9 +61,12 @@ impl Control {
         if self.is_full(author) { Some(*author) } else { self.full_members().next().copied() }
     }
 
-    /// Whether its signer may speak for the log. For a full member, nobody else may.
-    pub fn honours(&self, waiver: &Waiver) -> bool {
-        waiver.by == waiver.log.node || !self.is_full(&waiver.log.node)
+    /// Whether its signer may speak for the log. Another member may do so only for an author that is not a full member,
+    /// or for blocks from before its promotion.
+    pub fn honours(&self, Waiver { log, seqs, by, .. }: &Waiver) -> bool {
+        let was_restricted = || !self.is_trusted(log, seqs.start) && !self.is_trusted(log, seqs.end - 1);
+        let is_known = self.rights().members.contains_key(by);
+        *by == log.node || (is_known && (!self.is_full(&log.node) || was_restricted()))
     }
 
     /// Returns the honoured waivers that no other one covers, by log and seq. Their signatures are not checked.

@@ -36,6 +36,12 @@ fn another_members_waiver_counts_only_for_an_author_that_is_not_a_full_member() 
 }
 
 #[test]
+fn a_strangers_waiver_never_counts() {
+    let transcript = pull_past_waiver("record b remove c 20 \n restart b 1", 'c', 'e', "");
+    assert!(transcript.contains("(offer 2)") && !transcript.contains("(offer 3)"), "{transcript}");
+}
+
+#[test]
 fn a_restricted_member_cannot_waive_its_own_blocks() {
     let script = "record b restricted d \n restart b 1 \n make d 20 logs
          pull 5 d 0 4

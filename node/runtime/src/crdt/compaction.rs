@@ -139,18 +139,16 @@ impl Compaction {
     /// See [`Survey::expired`].
     fn expired(&self, control: &Control) -> BTreeMap<(LogId, Class), Ranges> {
         let mut expired = self.retention.gaps.deleted_by_all(&*self.store, &self.members);
-        // An author needs the headers until it has marked them, since the lake goes by the marks. And only the records
-        // of its former cluster tell what an adopted log has in cold storage.
-        expired.retain(|(log, class), _| {
+        // A hold may have saved events on another member after this one had deleted them.
+        expired.retain(|(_, class), _| !control.holds().active().any(|hold| hold.classes.has(*class)));
+        for ((log, class), seqs) in &mut expired {
+            // An author needs the headers until it has marked them, since the lake goes by the marks. And only the
+            // records of its former cluster tell what an adopted log has in cold storage.
             let awaits_mark = log.node == self.members.me() && self.retention.longest_age(*class).is_some();
-            !awaits_mark && control.adopted(log).is_none()
-        });
-        for (log, class) in control.marked() {
-            let Some(head) = self.store.log_head(&log) else { continue };
-            let dropped = head.dropped_seqs(class);
-            let unmarked = ranges::subtract(&dropped, &control.expired(&log, class));
-            let known = expired.entry((log, class)).or_default();
-            *known = ranges::union(known, &ranges::subtract(&dropped, &unmarked));
+            if awaits_mark || control.adopted(log).is_some() {
+                let unmarked = ranges::subtract(seqs, &control.expired(log, *class));
+                *seqs = ranges::subtract(seqs, &unmarked);
+            }
         }
         expired
     }

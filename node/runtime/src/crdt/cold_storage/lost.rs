@@ -71,14 +71,15 @@ fn archived_gaps(store: &dyn LogStore, control: &Control, head: &LogHead, class:
     gaps
 }
 
-/// Whether one of these blocks has a body of the class, or no readable header.
+/// Whether one of these blocks has a body of the class, or neither a readable header nor a waiver.
 pub(super) fn may_list_body(
     store: &dyn LogStore,
     head: &LogHead,
     class: Class,
     seqs: impl IntoIterator<Item = Range<u64>>,
 ) -> bool {
-    seqs.into_iter().flatten().any(|seq| match store.header(BlockRef { log: head.number, seq }) {
+    let unwaived = ranges::subtract(&Vec::from_iter(seqs), &store.pruned(head.number).waived());
+    unwaived.into_iter().flatten().any(|seq| match store.header(BlockRef { log: head.number, seq }) {
         Ok(Some(signed)) => signed.header.body(class).is_some(),
         Ok(None) | Err(_) => true,
     })

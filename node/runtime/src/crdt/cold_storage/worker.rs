@@ -57,7 +57,8 @@ pub(crate) struct ColdStorageWorker {
     versioning_due: Instant,
     /// When this process started; `None` once the search for unlisted objects has run.
     unlisted: Option<Instant>,
-    /// Objects listed by that search or after a removal, until erasures are applied to them: earlier requests did not know of them.
+    /// Objects listed by that search or after a removal, until erasures are applied to them: earlier requests did
+    /// not know of them.
     adopted: Vec<ColdObject>,
     /// Numbers of erased events and of released holds at the last search for such events that exist only in cold
     /// storage.

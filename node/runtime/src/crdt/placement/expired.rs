@@ -114,7 +114,7 @@ impl PlacementService {
         let (Some(policy), Some(number)) = (policy, self.store.log_number(log)) else { return Vec::new() };
         let now = clock::now();
         let mut expired: Ranges = Vec::new();
-        for seq in seqs.iter().cloned().flatten().take(HEADERS_MAX) {
+        for seq in ranges::subtract(seqs, &self.store.pruned(number).ranges()).into_iter().flatten().take(HEADERS_MAX) {
             let Ok(Some(signed)) = self.store.header(BlockRef { log: number, seq }) else { continue };
             let continues_range = expired.last().is_some_and(|last| last.end == seq);
             let goes = match signed.header.body(*class) {

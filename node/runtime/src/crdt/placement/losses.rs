@@ -110,7 +110,8 @@ impl PlacementService {
         let control = self.members.snapshot();
         let policy = control.ageing_policy(&self.members.me(), &log.node, *class);
         let now = clock::now();
-        for seq in ranges::subtract(seqs, &control.expired(log, *class)).into_iter().flatten() {
+        let gone = ranges::union(&control.expired(log, *class), &self.store.pruned(number).ranges());
+        for seq in ranges::subtract(seqs, &gone).into_iter().flatten() {
             let Ok(Some(signed)) = self.store.header(BlockRef { log: number, seq }) else { continue };
             let Some(body) = signed.header.body(*class) else { continue };
             let aged_from = body.last.min(signed.header.sealed.time());

@@ -94,11 +94,15 @@ impl Gaps {
         let unmarked = ranges::subtract(&gap.seqs, &control.expired(&gap.log, gap.class));
         let marked = ranges::subtract(&gap.seqs, &unmarked);
         let mut expired = if is_missed(DeletedBodies { seqs: &marked, ..whole }) { Ranges::new() } else { marked };
+        // Without a mark, blocks are waived only once every member's rules have deleted them.
+        let waived = store.log_number(&gap.log).map(|number| store.pruned(number).waived()).unwrap_or_default();
+        let undecided = ranges::subtract(&unmarked, &waived);
+        expired = ranges::union(&expired, &ranges::subtract(&unmarked, &undecided));
 
         let has_expired = |last| policy.has_expired(gap.class, last, now);
         let may_have_both = has_expired(gap.dropped.first) && !has_expired(gap.dropped.last);
         if let Some(number) = store.log_number(&gap.log).filter(|_| may_have_both) {
-            let aged = self.aged.among(store, (number, gap.class), &unmarked, has_expired);
+            let aged = self.aged.among(store, (number, gap.class), &undecided, has_expired);
             let dropped = Dropped { last: aged.last, future: None, ..gap.dropped.clone() };
             if !is_missed(DeletedBodies { seqs: &aged.seqs, dropped: &dropped, ..whole }) {
                 expired = ranges::union(&expired, &aged.seqs);
@@ -173,14 +177,15 @@ impl Gaps {
 
     /// Returns the deleted bodies that the rules of every other member delete too, and that are not in cold storage.
     pub(crate) fn deleted_by_all(&self, store: &dyn LogStore, members: &Members) -> BTreeMap<(LogId, Class), Ranges> {
-        let deleted = |gap: Gap| {
+        let deleted = |mut gap: Gap| {
+            let expired = self.take_expired(store, members, &mut gap);
             let key = (gap.log, gap.class);
             let until = match self.fate(members, &gap) {
                 Fate::Irrelevant => u64::MAX,
                 Fate::Elsewhere => self.dropped_by_all.read().get(&key).map_or(0, |all| gap.dropped.retired.min(*all)),
                 Fate::Lost => 0,
             };
-            (key, ranges::clip(&gap.seqs, 0..until))
+            (key, ranges::union(&expired, &ranges::clip(&gap.seqs, 0..until)))
         };
         gaps(store, &members.snapshot(), |_, _| true).into_iter().map(deleted).collect()
     }

@@ -82,6 +82,7 @@ impl Lake {
             };
             let expired = expired.get(&head.log).map_or(&[][..], Vec::as_slice);
             let settled = ranges::union(&self.exported(&head.log, class), expired);
+            let settled = ranges::union(&settled, &self.store.pruned(head.number).waived());
             let absent = ranges::clip(&head.absent_seqs(class), 0..head.seq + 1);
             for seqs in ranges::subtract(&absent, &settled) {
                 let count = seqs.end - seqs.start;

@@ -217,7 +217,7 @@ impl Membership {
             let is_past_age = policy.is_some_and(|policy| policy.has_expired(class, aged_from, now));
             if is_past_age && (is_retired || !may_be_protected) { 0 } else { u64::from(body.count) }
         };
-        seqs.map(count).sum()
+        ranges::subtract(&[seqs], &self.store.pruned(head.number).waived()).into_iter().flatten().map(count).sum()
     }
 }
 

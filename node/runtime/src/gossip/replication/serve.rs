@@ -102,18 +102,20 @@ impl Range<'_> {
         let mut credit = u64::from(self.request.bytes);
         let Some(number) = self.store.log_number(&self.request.log) else { return wire::end(next, End::NotHeld) };
         let dropped = DroppedBodies::of(self.store);
+        let pruned = self.store.pruned(number);
+        let after = |seq: u64| pruned.next_kept(seq).clamp(seq + 1, self.request.until);
         let mut first_dropped = None;
         let mut has_sent = false;
         while next < self.request.until {
             let frame = match self.frame(number, next, &dropped) {
                 Ok(Read::Frame(frame)) => frame,
                 Ok(Read::Nothing) => {
-                    next += 1;
+                    next = after(next);
                     continue;
                 }
                 Ok(Read::Dropped) => {
                     first_dropped.get_or_insert(next);
-                    next += 1;
+                    next = after(next);
                     continue;
                 }
                 Ok(Read::NotHeld) => return wire::end(next, End::NotHeld),

@@ -179,7 +179,7 @@ impl Reading<'_> {
         } else if is_damaged || self.listed_records(block).is_some() {
             // An undamaged one has arrived since it was looked for.
             Lead::Holders
-        } else if control.has_expired(log, self.class, &(seq..seq + 1)) {
+        } else if self.place(block).is_some_and(|at| self.reader.store.pruned(at.log).transferable(seq).is_some()) {
             // Only its summary has reached this node.
             Lead::Nowhere(Absence::Expired)
         } else {
