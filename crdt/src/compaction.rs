@@ -1,5 +1,6 @@
 //! Chooses the blocks that a member waives, so that every member can prune them (ADR 39).
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
@@ -30,16 +31,19 @@ impl Survey<'_> {
         heads.retain(|head| self.is_waived_by(me, head));
         heads.sort_by_key(|head| head.log);
         let waivers = self.control.waivers();
-        let mut chosen = Vec::new();
+        let restated = self.control.waivers_to_restate(me, self.cutoff).into_iter();
+        let mut chosen: Vec<_> = restated.map(|waiver| (waiver.log, waiver.seqs.clone())).collect();
         for of_author in heads.chunk_by(|a, b| a.log.node == b.log.node) {
             let author = of_author[0].log.node;
             let obsolete = self.control.obsolete_records(&author, &mut |log, seqs| self.has_events(log, seqs));
             for head in of_author {
                 let waived: Ranges = waivers.iter().filter(|it| it.log == head.log).map(|it| it.seqs.clone()).collect();
-                let needless = self.needless(head, self.open_seqs(me, head), &obsolete);
+                let needless = self.needless(head, self.open_seqs(me, head, &obsolete), &obsolete);
                 chosen.extend(new_runs(&waived, &needless).into_iter().map(|seqs| (head.log, seqs)));
             }
         }
+        chosen.sort_by_key(|(log, seqs)| (*log, seqs.start, Reverse(seqs.end)));
+        chosen.dedup_by(|(log, seqs), (earlier_log, earlier)| log == earlier_log && seqs.end <= earlier.end);
         chosen
     }
 
@@ -51,7 +55,7 @@ impl Survey<'_> {
     }
 
     /// Returns the seqs of a log that have no use apart from their own bodies.
-    fn open_seqs(&self, me: &NodeId, head: &LogHead) -> Ranges {
+    fn open_seqs(&self, me: &NodeId, head: &LogHead, obsolete: &BTreeSet<RecordPosition>) -> Ranges {
         let log = &head.log;
         // A newcomer takes another member's word only once it knows why, for which it needs the admissions.
         let first = if log.node == *me { 0 } else { self.control.end_of_admissions(log) };
@@ -60,11 +64,9 @@ impl Survey<'_> {
 
         // Objects in cold storage are checked against the headers.
         let mut pinned: Ranges = Class::ALL.into_iter().flat_map(|class| self.control.archived(log, class)).collect();
-        // The root that a checkpoint states can be computed only if no summary spans its end. Mostly the record itself
-        // stands there.
-        for checkpoint in self.control.checkpoints() {
+        // The root that a checkpoint states can be computed only if no summary spans its end.
+        for checkpoint in self.control.checkpoints().iter().filter(|it| !obsolete.contains(&it.place)) {
             let ends = checkpoint.positions.iter().filter(|(of, _, _)| of == log).map(|(_, blocks, _)| *blocks);
-            let ends = ends.filter(|end| (checkpoint.place.log, checkpoint.place.seq) != (*log, *end));
             pinned.extend(ends.map(|end| end..end.saturating_add(1)));
         }
         ranges::subtract(&ranges::normalise(vec![inner]), &ranges::normalise(pinned))

@@ -222,11 +222,16 @@ fn fold(store: &MemoryStore, cluster: ClusterId) -> Control {
 fn the_logs_are_no_larger_after_a_year_than_after_a_month() {
     for members in [1, 3] {
         let mut world = World::new(members);
-        world.live(30);
-        let after_a_month = world.size();
-        world.live(335);
-        assert_eq!(world.size(), after_a_month);
-        assert!(world.uncompacted.len() > 20 * world.control.len());
+        world.live(8);
+        // A lasting record ends a run, whose waiver then stays in force.
+        world.write(0, Op::Rename { node: world.node(0), name: "first".to_owned() });
+        let mut after_a_day = || {
+            world.live(1);
+            world.size()
+        };
+        let sizes: Vec<_> = (8..365).map(|_| after_a_day()).collect();
+        assert_eq!(sizes[330..].iter().max(), sizes[22..52].iter().max());
+        assert!(world.uncompacted.len() > 15 * world.control.len());
         world.check(&open(&world.disk));
     }
 }

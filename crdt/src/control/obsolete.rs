@@ -11,6 +11,7 @@ use vigil_model::{Hash, LogId, NodeId};
 use super::fold::{Control, Key, StoredRecord, last_of};
 use super::retention::Retired;
 use super::{Op, RecordPosition};
+use crate::Waiver;
 
 /// Tells whether any of these blocks of a log has an event that still exists somewhere.
 pub type HasEvents<'a> = dyn FnMut(&LogId, Range<u64>) -> bool + 'a;
@@ -38,7 +39,9 @@ impl Control {
         routine.sort_by_key(|(place, record)| Reverse((record.at, *place)));
 
         let needed_for_proofs = needed_for_proofs(&routine, has_events);
-        let in_force: BTreeSet<_> = self.waivers().iter().map(|it| (it.log, it.seqs.start, it.seqs.end)).collect();
+        let id = |waiver: &Waiver| (waiver.log, waiver.seqs.start, waiver.seqs.end, waiver.by);
+        // Those in force that no later record has stated.
+        let mut unstated: BTreeSet<_> = self.waivers().into_iter().map(id).collect();
         let mut later_marks = Retired::default();
         let mut obsolete = BTreeSet::new();
         for (place, record) in routine {
@@ -47,9 +50,7 @@ impl Control {
                 Op::ColdObjects { objects } => {
                     !objects.iter().all(|it| self.has_expired(&it.log, it.class, &(it.from..it.until)))
                 }
-                Op::Waive { waivers } => {
-                    waivers.iter().any(|it| in_force.contains(&(it.log, it.seqs.start, it.seqs.end)))
-                }
+                Op::Waive { waivers } => waivers.iter().filter(|waiver| unstated.remove(&id(waiver))).count() > 0,
                 Op::Checkpoint { .. } | Op::Witness { .. } => needed_for_proofs.contains(&place),
                 _ => true,
             };

@@ -1,11 +1,12 @@
 //! The records by which members agree to compact their logs, and publish the [`Waiver`]s for that.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
 use vigil_model::ranges;
-use vigil_model::{LogId, NodeId, RecordBuilder, Value};
+use vigil_model::{LogId, NodeId, RecordBuilder, Timestamp, Value};
 
 use super::fold::{Control, Key, StoredRecord};
 use super::read::{Fields, ReadError, unpack};
@@ -67,6 +68,22 @@ impl Control {
         let was_restricted = || !self.is_trusted(log, seqs.start) && !self.is_trusted(log, seqs.end - 1);
         let is_known = self.rights().members.contains_key(by);
         *by == log.node || (is_known && (!self.is_full(&log.node) || was_restricted()))
+    }
+
+    /// Returns a member's waivers in force, if it has not stated one of them since `cutoff`.
+    ///
+    /// Stating them again frees the old records. Those would split the run around them, whose last waiver would then
+    /// split a later run, and so on for ever.
+    pub fn waivers_to_restate(&self, me: &NodeId, cutoff: Timestamp) -> Vec<&Waiver> {
+        let mut recent = BTreeSet::new();
+        for (_, record) in self.counted().filter(|(key, record)| key.0.log.node == *me && record.at >= cutoff) {
+            if let Op::Waive { waivers } = &*record.op {
+                recent.extend(waivers.iter().map(|waiver| (waiver.log, waiver.seqs.start)));
+            }
+        }
+        let mut own = self.waivers();
+        own.retain(|waiver| waiver.by == *me && self.is_full(me));
+        if own.iter().all(|waiver| recent.contains(&(waiver.log, waiver.seqs.start))) { Vec::new() } else { own }
     }
 
     /// Returns the honoured waivers that no other one covers, by log and seq. Their signatures are not checked.

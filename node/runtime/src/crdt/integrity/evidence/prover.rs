@@ -26,7 +26,12 @@ impl Prover<'_> {
         let Some(event) = self.proved(id)? else { return Ok(None) };
         let checkpoints = self.control.checkpoints();
         let stated = checkpoints.iter().filter_map(|checkpoint| Some((checkpoint, covered(checkpoint, id)?)));
+        let store = &self.evidence.store;
+        let pruned = store.log_number(&id.log).map(|log| store.pruned(log)).unwrap_or_default();
+        // An obsolete checkpoint may outlast the headers at its end.
+        let has_root = |covers: u64| pruned.containing(covers).is_none_or(|summary| summary.seqs.start == covers);
         let chosen = stated
+            .filter(|(_, covers)| has_root(*covers))
             .filter(|(_, covers)| blocks.is_none_or(|blocks| blocks == *covers))
             .max_by_key(|(checkpoint, covers)| (checkpoint.witnesses.len().min(PROOF_WITNESSES_MAX), Reverse(*covers)));
         if chosen.is_none()
