@@ -205,7 +205,7 @@ mod tests {
         ] {
             assert_eq!(TransportMessage::read(&message.frame()[1..]), Some(message));
         }
-        assert!(!Hello { oldest: 3, newest: 9, bulk_port: 0 }.overlaps());
+        assert!(!Hello { oldest: VERSIONS.1 + 1, newest: 9, bulk_port: 0 }.overlaps());
         assert!(Hello { oldest: 1, newest: 9, bulk_port: 0 }.overlaps());
         assert_eq!(TransportMessage::read(&[200, 1]), None);
     }
