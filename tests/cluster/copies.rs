@@ -221,8 +221,9 @@ fn a_release_that_knows_only_the_ring_keeps_its_share_while_others_move() {
     let [released, first_site, second_site] =
         ["released", &first, &second].map(|it| &cluster.sites[index_of(&cluster, it)]);
     released.client().ingest(&dated_events(0..10, "released", 0));
-    for site in [first_site, second_site] {
-        assert!((0..3).all(|batch| edge::send(&site.client(), batch * edge::BATCH)));
+    // The same batch at a second member would be a retry.
+    for (site, mut batches) in [(first_site, 0..3), (second_site, 3..6)] {
+        assert!(batches.all(|batch| edge::send(&site.client(), batch * edge::BATCH)));
     }
     cluster.sites[0].wait("the first one's copies move", |site| site.holders("logs", &first)[1] != second);
     second_site.wait_equal(3 * edge::BATCH, |site| site.records_here("logs"));

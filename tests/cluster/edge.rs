@@ -118,8 +118,8 @@ fn an_edge_node_drops_only_what_a_peer_holds() {
 
     // It resumes by itself.
     cluster.sites[0].start();
-    let full = cluster.sites[0].client();
     wait("room again", || send(&edge, taken * BATCH));
     taken += 1;
-    wait("nothing is lost, nothing is there twice", || full.count("host:edge") == taken * BATCH);
+    // Nothing is lost, and nothing is there twice.
+    cluster.sites[0].wait_equal(taken * BATCH, |full| full.client().count("host:edge"));
 }
