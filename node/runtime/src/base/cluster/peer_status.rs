@@ -430,6 +430,19 @@ impl PeerRows {
         self.missing_among(&self.snapshots.snapshot(), |node| only.is_none_or(|only| only == node))
     }
 
+    /// Like [`PeerRows::missing`], without the members whose blocks under way are all newer than `time`. Under steady
+    /// ingest, some blocks are under way at every instant.
+    pub(crate) fn missing_as_of(&self, time: Timestamp, only: Option<&NodeId>) -> Vec<Missing> {
+        let snapshot = self.snapshots.snapshot();
+        let now = clock::now();
+        let has_only_newer = |node: &NodeId| {
+            let is_pulling = |peer: &Peer| matches!(peer.view.progress, Progress::Pulling | Progress::PullingElsewhere);
+            let has_caught_up = |class| snapshot.freshness.caught_up_at(node, class, now) > Some(time.plus_millis(1));
+            snapshot.peers.get(node).is_some_and(is_pulling) && Class::ALL.into_iter().all(has_caught_up)
+        };
+        self.missing_among(&snapshot, |node| only.is_none_or(|only| only == node) && !has_only_newer(node))
+    }
+
     fn missing_among(&self, snapshot: &PeersSnapshot, is_wanted: impl Fn(&NodeId) -> bool) -> Vec<Missing> {
         let members = self.members.snapshot();
         let others = members.active_members().filter(|node| **node != self.identity.log.node && is_wanted(node));

@@ -11,6 +11,7 @@ use vigil_gossip::Event;
 use vigil_model::{Class, LogId};
 
 use super::copies::Copies;
+use crate::base::clock;
 use crate::base::cluster::last_contact;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::error::RunError;
@@ -43,16 +44,17 @@ impl Replication {
         self.admin.inspect(move |machine| snapshots.refresh(machine));
     }
 
-    /// Starts a sync round and waits until this node has everything that connected peers have.
+    /// Starts a sync round and waits until this node has everything that connected peers had at its start.
     async fn sync_round(&self, peer: Option<&str>, time_limit: Duration) -> Result<Vec<Missing>, ClusterFailure> {
         let only = peer.map(|text| self.rows.members.named(text)).transpose()?.map(|member| member.node);
+        let begun = clock::now();
         send_to_core(&self.admin.core, CoreMessage::Gossip(Box::new(Event::SyncNow))).await;
         let attempts = Attempts::every(SYNC_EVERY).within(time_limit);
         // The state is only meaningful after a full round trip.
         wait::before_retry(SYNC_ROUND.max(3 * self.rows.longest_round_trip()).min(time_limit)).await;
         loop {
             self.refresh();
-            let missing = self.rows.missing(only.as_ref());
+            let missing = self.rows.missing_as_of(begun, only.as_ref());
             let reachable = missing.iter().any(|one| !one.is_offline());
             if !reachable || !attempts.another().await {
                 return Ok(missing);
