@@ -103,6 +103,18 @@ fn events_that_a_removal_has_voided_are_stored_again() {
 }
 
 #[test]
+fn the_same_request_at_a_site_with_other_labels_is_no_retry() {
+    let [berlin, paris] = ["berlin", "paris"].map(|city| format!("sources: {{ingest: {{labels: {{city: {city}}}}}}}"));
+    let cluster = Cluster::with_settings(&[("a", &berlin), ("b", &paris), ("c", &berlin)]);
+    let first = send(&cluster.sites[A]);
+    cluster.wait_in_step();
+    assert_recognised(&cluster.sites[C], &first);
+    cluster.sites[B].wait("it has the receipt", |site| metric(site, "vigil_receipts_copied_total") > 0);
+    assert_stored_again(&cluster.sites[B]);
+    assert_eq!(cluster.sites[B].client().count("city:=paris"), EVENTS);
+}
+
+#[test]
 fn a_restricted_member_suppresses_no_request() {
     let mut cluster = Cluster::with_settings(&[("hq", "")]);
     cluster.join_restricted("shop", "");

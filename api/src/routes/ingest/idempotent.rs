@@ -23,6 +23,7 @@ use crate::limits::IDEMPOTENCY_KEY_BYTES_MAX;
 
 const HEADER: &str = "idempotency-key";
 const KEY_DOMAIN: &str = "vigil 2026 idempotency key";
+const LABELS_DOMAIN: &str = "vigil 2026 idempotency labels";
 const BODY_DOMAIN: &str = "vigil 2026 idempotency body";
 const REQUEST_DOMAIN: &str = "vigil 2026 idempotency request";
 const DROPS_DOMAIN: &str = "vigil 2026 idempotency drops";
@@ -53,6 +54,7 @@ pub(crate) async fn ingest(
     let (bytes, _room) = inputs::whole_body(app, headers, body, KEYED_REQUEST_BYTES_MAX).await?;
     let order = IngestOptions { decoder_config: DecoderConfig { keyed: true, ..order.decoder_config }, ..order };
     let request = request_hash(&order.decoder_config, &bytes);
+    let key = with_labels(app, key, &order.decoder_config.labels).await.map_err(Failure::Refused)?;
     let attempts = earlier_attempts(app, key, request).await.map_err(Failure::Refused)?;
     let row = attempts.last().cloned();
     if !row.as_ref().is_some_and(|row| row.complete)
@@ -70,6 +72,17 @@ pub(crate) async fn ingest(
     let intake = decode(app, order, &bytes, &mut parts).await;
     let submitter = parts.finish().await;
     Ok(joined(outcome(app, submitter, &intake.batch, End::Whole), attempts))
+}
+
+/// Gives each set of labels a key space of its own. Sites may send the same text under the same key, and their sources'
+/// labels make different events of it.
+async fn with_labels(app: &App, key: Hash, labels: &[(String, String)]) -> Result<Hash, Refusal> {
+    // Earlier releases have stored their receipts under the plain key.
+    if labels.is_empty() || app.backend.ingest().idempotency(key).await?.is_some() {
+        return Ok(key);
+    }
+    let labels = serde_json::to_vec(labels).expect("pairs of strings");
+    Ok(Hash::of(LABELS_DOMAIN, &[&key.0[..], &labels].concat()))
 }
 
 /// Returns the attempts that have stored the start of the request, here or at other members, in its order.
