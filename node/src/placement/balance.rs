@@ -70,6 +70,8 @@ struct Disk {
     /// The uncompressed bytes that are assigned to it.
     load: f64,
     is_nearly_full: bool,
+    /// It can store no copy, however small.
+    is_full: bool,
 }
 
 /// One copy of a source changes its holder.
@@ -104,7 +106,7 @@ impl Disk {
         let room = report.room as f64;
         let used_by_placed = used * stored(placed) / stored(ClassSet::ALL).max(1.0);
         let space = (room + used_by_placed).max(1.0);
-        Disk { space, load: 0.0, is_nearly_full: room < space * ROOM_MIN }
+        Disk { space, load: 0.0, is_nearly_full: room < space * ROOM_MIN, is_full: room < EXCESS_MIN }
     }
 
     fn pressure(&self) -> f64 {
@@ -173,7 +175,8 @@ impl<'a> Balance<'a> {
         let average = self.average_pressure();
         let is_overloaded = |disk: &Disk| {
             let excess = disk.load - average * disk.space;
-            excess >= EXCESS_MIN && (disk.is_nearly_full || disk.pressure() > average * TOLERANCE)
+            let is_under_pressure = disk.is_nearly_full || disk.pressure() > average * TOLERANCE;
+            disk.is_full || (is_under_pressure && excess >= EXCESS_MIN)
         };
         let mut members: Vec<usize> =
             self.disks.iter().filter(|(_, disk)| is_overloaded(disk)).map(|(member, _)| *member).collect();
@@ -192,7 +195,7 @@ impl<'a> Balance<'a> {
 
     /// Returns the moves by which a member can give up one copy, to the members with the lowest pressure.
     fn moves_from(&self, from: usize) -> Vec<Move> {
-        let with_room = self.disks.iter().filter(|(_, disk)| !disk.is_nearly_full);
+        let with_room = self.disks.iter().filter(|(_, disk)| !disk.is_nearly_full && !disk.is_full);
         let mut targets: Vec<usize> = with_room.map(|(member, _)| *member).collect();
         targets.sort_by(|a, b| self.pressure(*a).total_cmp(&self.pressure(*b)));
         let mut moves = Vec::new();
@@ -211,7 +214,8 @@ impl<'a> Balance<'a> {
 
     /// Of the reliefs that are good enough, returns the one that copies least, and otherwise the one that helps most.
     fn best_relief(&mut self, member: usize) -> Option<Relief> {
-        let worthwhile = self.pressure(member) * GAIN;
+        let is_full = self.disks.get(&member).is_some_and(|disk| disk.is_full);
+        let worthwhile = self.pressure(member) * if is_full { 1.0 } else { GAIN };
         let good_enough = worthwhile.min(self.average_pressure() * TOLERANCE);
         let mut reliefs = Vec::new();
         for first in self.moves_from(member) {
@@ -398,6 +402,20 @@ mod tests {
                 assert_ne!(number(source.holders[1]), 0, "seed {seed}");
                 assert_ne!(sites[number(source.holders[1])], sites[number(source.author)], "seed {seed}");
             }
+        }
+    }
+
+    #[test]
+    fn a_full_member_gives_up_even_the_smallest_copy() {
+        for own_volume in [0, 10] {
+            let mut scene = Scene::new(1, &[""; 3], &[(own_volume, own_volume), (0, 100), (0, 100)]);
+            let volumes = scene.reports.values_mut().flat_map(|report| report.stored.values_mut());
+            volumes.for_each(|bytes| *bytes += 100);
+            let mut balance = scene.balance();
+            let full = *balance.disks.iter().find(|(_, disk)| disk.is_nearly_full).expect("one is full").0;
+            assert_eq!(balance.guests(full).len(), 1);
+            balance.even_out();
+            assert!(balance.guests(full).is_empty(), "{own_volume} GiB of its own");
         }
     }
 
