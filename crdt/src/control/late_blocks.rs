@@ -78,6 +78,11 @@ impl Control {
         (blocks > stated && blocks > self.bound(log)?).then_some(blocks)
     }
 
+    /// Returns what [`Control::bound`] will be once `me`, which stores `held` blocks of the log, has stated them.
+    pub fn expected_bound(&self, me: &NodeId, log: &LogId, held: u64) -> Option<u64> {
+        self.hidden_from(me, log).or_else(|| self.unstated_blocks(me, log, held)).or_else(|| self.bound(log))
+    }
+
     /// Returns the seq from which `me` must neither show nor act on the events of a log, if there is one. A removed node
     /// still shows its own events, so that they can be exported.
     pub fn hidden_from(&self, me: &NodeId, log: &LogId) -> Option<u64> {

@@ -50,6 +50,15 @@ fn only_a_remaining_full_member_makes_late_blocks_count() {
 }
 
 #[test]
+fn a_full_member_expects_its_late_blocks_to_count_before_it_has_stated_them() {
+    let removed = history(&removal_and(&[]));
+    assert_eq!(removed.expected_bound(&key(1), &log(2, 0), 5), Some(5));
+    assert_eq!(removed.expected_bound(&key(3), &log(2, 0), 5), Some(1), "it is restricted");
+    let stolen = history(&removal_and(&[(0, Op::Stolen { node: key(2) })]));
+    assert_eq!(stolen.expected_bound(&key(1), &log(2, 0), 5), Some(1));
+}
+
+#[test]
 fn no_late_block_of_a_stolen_key_counts() {
     let control = history(&removal_and(&[(1, stored(5)), (0, Op::Stolen { node: key(2) })]));
     assert_eq!(control.bound(&log(2, 0)), Some(1));

@@ -105,7 +105,8 @@ impl Remote {
         let class = inventory.class;
         let pointless = self.deleted(class, time, |fate| fate != Fate::Elsewhere);
         // No member fetches what follows a fork or the removal of the author.
-        let absent = inventory.absent.without(&pointless).clipped(|log| 0..control.bound(log).unwrap_or(u64::MAX));
+        let end = |log: &LogId| control.expected_bound(&self.members.me(), log, inventory.counted(log).end);
+        let absent = inventory.absent.without(&pointless).clipped(|log| 0..end(log).unwrap_or(u64::MAX));
         // No holder would answer. Results name the withheld sites instead.
         let absent = self.readable_by(&self.members.me(), class, &absent);
         let archived: Share = absent.iter().map(|(log, _)| (*log, control.archived(log, class))).collect();
