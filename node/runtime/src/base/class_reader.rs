@@ -135,6 +135,7 @@ pub(crate) fn is_retry_due(retried_at: &mut Option<Timestamp>, now: Timestamp) -
 }
 
 /// Visits the records of one block. It has none if they were deleted, and gets a new entry if they arrive later.
+#[expect(clippy::disallowed_methods, reason = "audit events and findings stay on every full member")]
 fn visit(store: &dyn LogStore, class: Class, entry: &BlockEntry, take: Visitor<'_>) -> Result<(), StoreError> {
     let Some(log) = store.log_id(entry.block.log) else { return Ok(()) };
     let Some((_, records)) = store.body(entry.block, class)? else { return Ok(()) };

@@ -12,6 +12,7 @@ pub(crate) struct Damage {
 
 impl Damage {
     /// Damages a body of the store's first log, and leaves its header intact.
+    #[expect(clippy::disallowed_methods, reason = "it damages this copy")]
     pub(crate) fn to_body(disk: &MemoryDisk, store: &MemoryStore, seq: u64, class: Class) -> Damage {
         let block = BlockRef { log: LogNumber(0), seq };
         // A step of 16 bytes hits every row.

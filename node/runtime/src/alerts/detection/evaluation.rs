@@ -32,6 +32,8 @@ pub(super) struct LogEvaluator {
     log: LogId,
     /// The first block not covered by a cursor.
     from: u64,
+    /// The block after the last one that was taken.
+    first_unseen: u64,
     /// Whether log events arrived since the last cursor. This node's own incident records need no cursor.
     fresh: bool,
     cursor_written: Timestamp,
@@ -56,6 +58,7 @@ impl LogEvaluator {
             counts,
             log,
             from: next,
+            first_unseen: next,
             fresh: false,
             cursor_written,
             counted,
@@ -67,12 +70,17 @@ impl LogEvaluator {
         self.log = log;
         self.counts = counts;
         self.from = next;
+        self.first_unseen = next;
         self.fresh = false;
         self.cursor_written = Timestamp::MIN;
     }
 
     pub(super) fn active(&self) -> &ActiveRules {
         &self.active
+    }
+
+    pub(super) fn first_unseen(&self) -> u64 {
+        self.first_unseen
     }
 
     /// Returns the first block not yet evaluated. Valid right after [`LogEvaluator::finish`].
@@ -106,6 +114,7 @@ impl LogEvaluator {
                 });
             }
         }
+        self.first_unseen = self.first_unseen.max(batch.seq + 1);
         self.counts.pass(batch.seq);
     }
 

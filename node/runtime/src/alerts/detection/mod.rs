@@ -228,6 +228,8 @@ impl Detector {
             if batch.log == own
                 && let Some(log) = number
             {
+                // Bodies that have left the disk meanwhile are not among the arrivals.
+                self.evaluate_blocks(own, self.evaluator.first_unseen()..batch.seq, now);
                 let received = received(&*store, BlockRef { log, seq: batch.seq }, now);
                 self.evaluator.take(batch, &self.context.members.name(&own.node), received, &mut self.outbox);
                 self.upto = self.upto.max(received);

@@ -1,10 +1,12 @@
-//! Reloads findings from the log at startup and when the rules change.
+//! Goes back in the log: reloads findings at startup and when the rules change, and evaluates events that were missed.
 
+use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::atomic::Ordering;
 
-use vigil_backend::TailBatch;
+use vigil_backend::{Absence, TailBatch};
 use vigil_crdt::StoreError;
-use vigil_model::{BlockRef, Class, EventId, Record, Timestamp};
+use vigil_model::{BlockRef, Class, EventId, LogId, Record, Timestamp};
 use vigil_respond::limits::INCIDENT_DAYS_MAX;
 
 use super::Detector;
@@ -12,6 +14,8 @@ use super::episodes::{EpisodeBuilder, FindingsRecord, read};
 use super::own_progress::OwnProgress;
 use crate::alerts::findings::received;
 use crate::base::class_reader::{ClassReader, DAY_MS};
+use crate::crdt::signed_bodies::ColdReads;
+use crate::index::reader::{Body, Reading, Want};
 
 impl Detector {
     /// Loads the findings from the log, then evaluates the events that the previous process left unprocessed.
@@ -45,7 +49,8 @@ impl Detector {
         let next = own.next(&log);
         let passed = cursors.into_iter().filter(|(seq, _)| *seq < next).map(|(_, local_seq)| local_seq);
         self.seen = passed.fold(self.seen, u64::max);
-        self.finish_earlier_logs(&own, now)
+        self.finish_earlier_logs(&own, now);
+        Ok(())
     }
 
     /// Loads the findings that are relevant to these rules, and returns the reader of the later ones.
@@ -67,10 +72,9 @@ impl Detector {
     }
 
     /// Events ingested just before the previous process ended may not have been evaluated.
-    fn finish_earlier_logs(&mut self, own: &OwnProgress, now: Timestamp) -> Result<(), StoreError> {
+    fn finish_earlier_logs(&mut self, own: &OwnProgress, now: Timestamp) {
         let store = self.context.store.clone();
         let current = self.context.log;
-        let site = self.context.members.name(&current.node);
         for head in store.log_heads().into_iter().filter(|head| head.log.node == current.node && head.log != current) {
             let next = own.next(&head.log);
             // No cursor means that no rules were enabled then, and rules never apply retroactively.
@@ -79,29 +83,42 @@ impl Detector {
             }
             let counts = own.resume(head.log, &self.evaluator.active().rules);
             self.evaluator.switch_log(head.log, counts, next);
-            for seq in next..=head.seq {
-                let at = BlockRef { log: head.number, seq };
-                let records = match store.body(at, Class::Logs) {
-                    Ok(Some((_, records))) => records,
-                    Ok(None) => continue,
-                    // Waiting for its repair would stop all alerts, including the one about this damage.
-                    Err(error @ StoreError::Corrupt { .. }) => {
-                        tracing::error!(%error, "rules are not evaluated on the events of a damaged body");
-                        continue;
-                    }
-                    Err(error) => return Err(error),
-                };
-                let log = head.log;
-                let class = Class::Logs;
-                let records = records.into();
-                let batch = TailBatch { log, seq, class, local_seq: 0, before: 0, records };
-                self.evaluator.take(&batch, &site, received(&*store, at, now), &mut self.outbox);
-            }
+            self.evaluate_blocks(head.log, next..head.seq + 1, now);
             self.evaluator.finish(now, &mut self.outbox);
         }
         // After a panic, the current log is also partly evaluated.
         let counts = own.resume(current, &self.evaluator.active().rules);
         self.evaluator.switch_log(current, counts, own.next(&current));
-        Ok(())
+    }
+
+    /// Evaluates blocks of this node, also those that it has handed to other members since.
+    ///
+    /// It waits neither for a holder to return nor for cold storage, because that would delay all other alerts.
+    pub(super) fn evaluate_blocks(&mut self, log: LogId, seqs: Range<u64>, now: Timestamp) {
+        let Detector { context, evaluator, outbox, .. } = self;
+        if seqs.is_empty() || evaluator.active().rules.is_empty() {
+            return;
+        }
+        let Some(number) = context.store.log_number(&log) else { return };
+        let site = context.members.name(&log.node);
+        let supervisor = context.reader.supervise();
+        let mut reading = Reading::new(&context.reader, Class::Logs, Want::All, ColdReads::Never, &supervisor);
+        let mut unread_by_reason: BTreeMap<String, u64> = BTreeMap::new();
+        for seq in seqs.clone() {
+            let following = (seq + 1..seqs.end).map(|seq| (log, seq));
+            match reading.body((log, seq), following) {
+                Ok(Body::Records(records) | Body::Signed(_, records)) => {
+                    let batch = TailBatch { log, seq, class: Class::Logs, local_seq: 0, before: 0, records };
+                    let received = received(&*context.store, BlockRef { log: number, seq }, now);
+                    evaluator.take(&batch, &site, received, outbox);
+                }
+                Ok(Body::None | Body::Absent(Absence::Expired | Absence::Erased)) => {}
+                Ok(Body::Absent(absence)) => *unread_by_reason.entry(absence.to_string()).or_default() += 1,
+                Err(error) => *unread_by_reason.entry(error.to_string()).or_default() += 1,
+            }
+        }
+        for (reason, blocks) in unread_by_reason {
+            tracing::error!(%log, blocks, reason, "rules are not evaluated on events that cannot be read");
+        }
     }
 }

@@ -124,6 +124,7 @@ pub(super) fn records(state: &SilenceState) -> impl Iterator<Item = EventId> {
     [made, ended, state.expired.as_ref()].into_iter().flatten().map(|signature| signature.record)
 }
 
+#[expect(clippy::disallowed_methods, reason = "findings stay on every full member")]
 fn find(store: &dyn LogStore, id: EventId) -> Result<Option<Recorded>, StoreError> {
     let Some(log) = store.log_number(&id.log) else { return Ok(None) };
     let body = store.body(BlockRef { log, seq: id.seq }, id.class)?;

@@ -87,6 +87,7 @@ impl Responder {
 }
 
 /// Returns the record of an action without what people have written, which may concern other sites.
+#[expect(clippy::disallowed_methods, reason = "findings stay on every full member")]
 pub(crate) fn action_for_site(store: &dyn LogStore, id: EventId) -> Option<Vec<u8>> {
     let (_, records) = store.body(BlockRef { log: store.log_number(&id.log)?, seq: id.seq }, id.class).ok()??;
     let mut action = Action::read(&records.get(id.offset as usize)?).ok()??;

@@ -65,6 +65,7 @@ pub fn control_of(
 struct ClosedStore(Arc<dyn LogStore>);
 
 impl SignedBodies for ClosedStore {
+    #[expect(clippy::disallowed_methods, reason = "a stopped node has only its disk")]
     fn signed_bodies(&self, class: Class, blocks: &[BlockId], _: ColdReads) -> Vec<Result<EncodedBody, Absence>> {
         let read = |(log, seq): &BlockId| {
             let block = BlockRef { log: self.0.log_number(log).ok_or(Absence::Unknown)?, seq: *seq };

@@ -35,6 +35,7 @@ impl<'a> ArchivedSeries<'a> {
 impl LocalBodies for Disk<'_> {
     type Error = StoreError;
 
+    #[expect(clippy::disallowed_methods, reason = "the caller reads the other bodies from cold storage")]
     fn read(&self, log: LogId, seq: u64) -> Result<LocalBody, StoreError> {
         let Some(log) = self.0.log_number(&log) else { return Ok(LocalBody::UnknownBlock) };
         let block = BlockRef { log, seq };

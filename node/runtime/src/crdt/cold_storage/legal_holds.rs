@@ -40,6 +40,7 @@ impl ColdStorage {
     }
 
     /// Returns how many of these events are still on this disk under a legal hold.
+    #[expect(clippy::disallowed_methods, reason = "it counts what is on this disk")]
     pub(super) fn held_on_disk<'a>(&self, bodies: impl Iterator<Item = (&'a LogId, u64, Class, &'a [u32])>) -> u64 {
         let legal_holds = LegalHolds::read(self.members.snapshot().holds(), &*self.store);
         if legal_holds.is_empty() {

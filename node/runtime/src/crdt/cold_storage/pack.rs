@@ -177,6 +177,7 @@ impl Gathered {
     }
 
     /// Builds a block's frame with its body of the class, if it has one: the imported body, or else the local one.
+    #[expect(clippy::disallowed_methods, reason = "only a holder uploads a body")]
     fn frame(
         &mut self,
         store: &dyn LogStore,

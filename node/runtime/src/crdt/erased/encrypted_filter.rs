@@ -51,6 +51,7 @@ impl Reference {
     }
 
     /// Returns the audit event's ciphertext, if it is stored locally and belongs to this owner.
+    #[expect(clippy::disallowed_methods, reason = "audit events stay on every full member")]
     pub(crate) fn ciphertext(&self, owner: &Owner, store: &dyn LogStore) -> Option<Vec<u8>> {
         let block = BlockRef { log: store.log_number(&self.event.log)?, seq: self.event.seq };
         let (_, records) = store.body(block, Class::Audit).ok()??;

@@ -58,6 +58,7 @@ impl PurgeSource for Source<'_> {
         self.bodies.contains(&(block, class)) || (is_named && self.gone.was_ever_dropped(block, class))
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the index covers this disk")]
     fn body(&self, block: BlockRef, class: Class) -> Result<Option<(Timestamp, Records)>, SourceError> {
         let Some((_, records)) = self.store.body(block, class).map_err(source_error)? else { return Ok(None) };
         let missing = || SourceError::Corrupt(format!("the header of block {} is missing", block.seq));

@@ -158,6 +158,7 @@ impl Guards {
 
     /// Returns the protection of all bodies of a numbering of metrics. A guard protects them if it covers some of their
     /// times, and one of their series.
+    #[expect(clippy::disallowed_methods, reason = "each member judges its own copy")]
     pub(super) fn protecting_numbering(
         &self,
         store: &dyn LogStore,
@@ -190,6 +191,7 @@ impl Guards {
     }
 
     /// Returns the protection of a stored body. An unreadable body is protected until the next pass.
+    #[expect(clippy::disallowed_methods, reason = "each member judges its own copy")]
     pub(super) fn protecting(
         &self,
         store: &dyn LogStore,

@@ -83,6 +83,7 @@ impl Numberings<'_> {
     }
 
     /// Returns the first body from `from` on that tells its numbering. Erased and damaged ones do not.
+    #[expect(clippy::disallowed_methods, reason = "each member judges its own copy")]
     fn probe(&self, mut from: u64) -> Option<Probe> {
         let log = self.head.number;
         loop {

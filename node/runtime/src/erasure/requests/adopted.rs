@@ -89,6 +89,7 @@ fn unknown_holes(store: &dyn LogStore, control: &Control, me: NodeId) -> Result<
 
 /// Returns the events of a target that are destroyed here, and that no request of this cluster names. Those that a
 /// legal hold has kept are left out, because the hold has not come along.
+#[expect(clippy::disallowed_methods, reason = "it looks for holes in this copy")]
 fn unknown_holes_of(store: &dyn LogStore, control: &Control, target: &Target) -> Result<Vec<EventId>, StoreError> {
     let Target { log, seq, class, .. } = *target;
     let ids = target.offsets.iter().map(|&offset| EventId { log, seq, class, offset });

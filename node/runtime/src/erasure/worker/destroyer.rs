@@ -248,6 +248,7 @@ impl ErasureContext {
     }
 
     /// Splits the offsets into those under no legal hold and those under one.
+    #[expect(clippy::disallowed_methods, reason = "each member erases its own copy")]
     fn split(
         &self,
         block: BlockRef,

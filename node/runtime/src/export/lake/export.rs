@@ -128,6 +128,7 @@ impl Lake {
     }
 
     /// Returns `false` if the block must wait for a later export.
+    #[expect(clippy::disallowed_methods, reason = "each holder exports what it has, before it may drop it")]
     fn read_block(&self, batch: &mut Batch, head: &LogHead, class: Class, seq: u64) -> Result<bool, LakeError> {
         let block = BlockRef { log: head.number, seq };
         // Until an erasure is carried out here, it is not known which of its events a legal hold keeps.

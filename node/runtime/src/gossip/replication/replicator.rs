@@ -132,6 +132,7 @@ impl Replicator {
     }
 
     /// A body with erased records is sent in encoded form, the only one that can carry its salts.
+    #[expect(clippy::disallowed_methods, reason = "a peer fetches elsewhere what this node lacks")]
     fn wire_body(&self, at: BlockRef, digest: &BodyDigest, layout: Layout) -> Option<WireBody> {
         if digest.raw_len <= PLAIN_BYTES_MAX
             && let (Salts::Seed(seed), records) = self.store.body(at, digest.class).ok()??

@@ -162,6 +162,7 @@ impl Range<'_> {
     }
 
     /// Reads the block, or only the bodies, of one seq.
+    #[expect(clippy::disallowed_methods, reason = "a peer fetches elsewhere what this node lacks")]
     fn frame(&self, log: LogNumber, seq: u64, dropped: &DroppedBodies) -> Result<Read, StoreError> {
         let at = BlockRef { log, seq };
         let Some(header) = self.store.header(at)? else { return self.without_header(at, dropped) };

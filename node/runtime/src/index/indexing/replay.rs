@@ -57,6 +57,7 @@ fn replay(partitions: &mut Partitions, store: &dyn LogStore, entry: &BlockEntry)
 
 /// Returns the seal time of a block and its bodies, without records where they cannot be indexed. Without the header, the
 /// partition of its rows is unknown, and a partition may already hold them.
+#[expect(clippy::disallowed_methods, reason = "the index covers this disk")]
 fn read(store: &dyn LogStore, entry: &BlockEntry) -> (Timestamp, Vec<(Class, Option<Records>)>) {
     let report = |why: &StoreError| {
         tracing::error!(%why, "the log is damaged: the readable part is indexed, and every query reports the rest");

@@ -146,6 +146,7 @@ impl LogReader {
     }
 
     /// Returns a body as it is stored here, unless an erasure has yet to be carried out on it.
+    #[expect(clippy::disallowed_methods, reason = "this is the reader")]
     fn stored_encoded(&self, source: &Source, class: Class, (log, seq): BlockId) -> Option<EncodedBody> {
         let block = BlockRef { log: self.store.log_number(&log)?, seq };
         if source.hidden.of(block, class).is_some() {

@@ -144,6 +144,7 @@ impl<'a> Reading<'a> {
     /// Returns a body from this disk; `None` if it is not here.
     ///
     /// The header decides whether a block has a body, so one that vanishes during a read is never taken for none.
+    #[expect(clippy::disallowed_methods, reason = "this is the reader")]
     pub(super) fn stored(&self, id: BlockId) -> Result<Option<Body>, SourceError> {
         let Some(block) = self.place(id) else { return Ok(None) };
         let store = &self.reader.store;

@@ -30,6 +30,7 @@ pub(crate) struct Source {
 }
 
 impl BodySource for Source {
+    #[expect(clippy::disallowed_methods, reason = "the reader and queries look for absent bodies elsewhere")]
     fn records(&self, at: BodyRef) -> Result<Option<Arc<Records>>, SourceError> {
         let records = match self.buffer.records(at) {
             Some(records) => Some(records),
@@ -38,6 +39,7 @@ impl BodySource for Source {
         records.map_or_else(|| self.elsewhere(at), |records| Ok(Some(masked(&self.hidden, at, records))))
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the reader and queries look for absent bodies elsewhere")]
     fn data(&self, at: BodyRef) -> Result<Option<BodyData>, SourceError> {
         let is_hidden = |seq| self.hidden.of(BlockRef { seq, ..at.block }, at.class).is_some();
         if is_hidden(at.block.seq) || self.buffer.records(at).is_some() {
@@ -148,6 +150,7 @@ impl Source {
         Ok(batches)
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the reader and queries look for absent bodies elsewhere")]
     fn stored(&self, entry: &BlockEntry) -> Vec<TailBatch> {
         let Some(log) = self.store.log_id(entry.block.log) else { return Vec::new() };
         let batch = |class| match self.store.body(entry.block, class) {

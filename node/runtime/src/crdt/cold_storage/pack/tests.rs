@@ -146,6 +146,7 @@ fn a_modified_object_is_rejected() {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "the test has one store")]
 fn an_erased_record_leaves_a_hole_that_verifies() {
     let dir = tempfile::tempdir().expect("a place for tests");
     let (store, _) = log(dir.path());

@@ -70,6 +70,7 @@ fn uncovered(store: &dyn LogStore, summary: &Summary, me: &NodeId) -> impl Itera
 }
 
 /// Returns whether a block holds only checkpoint and witness records, which do not call for another checkpoint.
+#[expect(clippy::disallowed_methods, reason = "control records stay on every member")]
 fn is_bookkeeping(store: &dyn LogStore, block: BlockRef) -> bool {
     let (Ok(Some(signed)), Ok(Some((_, records)))) = (store.header(block), store.body(block, Class::Control)) else {
         return false;

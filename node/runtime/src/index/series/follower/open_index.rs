@@ -296,6 +296,7 @@ impl OpenIndex {
     }
 
     /// Adds the records of a body that are not hidden. Returns `false` if it is damaged.
+    #[expect(clippy::disallowed_methods, reason = "the index covers this disk")]
     fn add(
         &mut self,
         follower: &IndexFollower,

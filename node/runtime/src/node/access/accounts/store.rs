@@ -104,6 +104,7 @@ impl Store {
         shared_keys::cipher(&key, &at.salt.0).decrypt(0, &context, &encrypted, &mut value).then_some(value)
     }
 
+    #[expect(clippy::disallowed_methods, reason = "audit events stay on every full member")]
     fn ciphertext(&self, event: &EventId) -> Option<Vec<u8>> {
         let block = BlockRef { log: self.logs.log_number(&event.log)?, seq: event.seq };
         let (_, records) = self.logs.body(block, Class::Audit).ok()??;

@@ -80,6 +80,7 @@ impl<'a> Loader<'a> {
         if has_unreadable_part { Err(unreadable()) } else { Ok(document) }
     }
 
+    #[expect(clippy::disallowed_methods, reason = "control records stay on every member")]
     fn record(&mut self, position: RecordPosition) -> Option<Op> {
         let key = (position.log, position.seq);
         if !self.blocks.contains_key(&key) {
