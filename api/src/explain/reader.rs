@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use vigil_backend::{Access, FailureKind, QueryRequest, run_blocking};
+use vigil_backend::{Access, FailureKind, MissingKind, QueryRequest, run_blocking};
 use vigil_explain::Windows;
 use vigil_index::{Reservation, Row};
 use vigil_model::{Class, Timestamp};
@@ -128,6 +128,9 @@ impl Reader {
             };
             let page = run(&self.app, request, self.deadline).await?;
             self.gaps.note(&page);
+            if page.missing.iter().any(|missing| missing.kind == MissingKind::Archived) {
+                self.note("Some events of this time are in cold storage, and were not read; see `archive.query`.");
+            }
             memory.grow(page.answer.rows.iter().map(Row::size).sum());
             memory.supervisor().check()?;
             rows.extend(page.answer.rows);

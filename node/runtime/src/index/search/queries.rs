@@ -198,7 +198,12 @@ impl Queries {
         let copies = self.span_copies(request, asks_members, supervisor)?;
         let spread = if asks_members { Spread::of(self, request, &copies)? } else { None };
         let seen = request.cursor.as_ref().map_or_else(|| self.buffer.local_seq(), |cursor| cursor.local_seq);
-        let cold = Arc::new(self.cold_storage.open_for_query(request, supervisor.stop_flag()).seen_up_to(seen));
+        let cold = match reach {
+            Reach::Cluster => self.cold_storage.open_for_query(request, supervisor.stop_flag()),
+            // An erasure searches cold storage by itself, without a budget.
+            Reach::ThisNode => self.nothing_fetched(class),
+        };
+        let cold = Arc::new(cold.seen_up_to(seen));
         let frontier = self.shared.machine.lock().frontier;
         let source = copies.hidden_in(self.source());
         let (mut answer, report) =

@@ -80,9 +80,9 @@ impl ColdStorage {
         self.empty_data(class, None, None)
     }
 
-    /// Whether a query reads cold storage. An erasure searches it by itself, without a budget.
+    /// Whether a query reads cold storage.
     pub(crate) fn is_read_by(&self, request: &QueryRequest) -> bool {
-        request.cold_storage || (self.is_in_every_query() && !request.sensitive)
+        request.cold_storage || self.is_in_every_query()
     }
 
     /// Returns the data for a query, which [`FetchedData::run`] fills as its parts need it.
