@@ -62,6 +62,16 @@ fn one_command_backs_up_all_members_and_another_finds_what_the_set_lacks() {
         assert_eq!(vigil(site, arguments), (Some(0), made.clone()));
     }
 
+    let offsite = tempfile::tempdir().expect("a place for tests");
+    for (number, member) in made["members"].as_array().expect("a list").iter().enumerate() {
+        let of_member = offsite.path().join(format!("site-{number}"));
+        std::fs::create_dir(&of_member).expect("writable");
+        let path = member["path"].as_str().expect("a path");
+        std::os::unix::fs::symlink(path, of_member.join("20260131T120000.000Z")).expect("writable");
+    }
+    let (code, set) = vigil(site, &["backup", "verify", "--cluster", &offsite.path().to_string_lossy()]);
+    assert_eq!(code, Some(0), "{set}");
+
     let damage = |member: usize| {
         let path = made["members"][member]["path"].as_str().expect("a path");
         std::fs::write(Path::new(path).join("node.name"), "damaged").expect("writable");

@@ -7,7 +7,7 @@ use std::path::Path;
 use vigil_backend::BackupSet;
 use vigil_client::{Exit, Failure, read_json};
 use vigil_model::units::{count_text, events_text};
-use vigil_runtime::backup_directory::{Contribution, Manifest, Verifier, judge_set};
+use vigil_runtime::backup_directory::{Backup, Contribution, Manifest, Verifier, judge_set};
 
 use super::create::TIME_LIMIT;
 use super::{failure, found};
@@ -31,10 +31,10 @@ fn ask_members(context: &Context, route: &str) -> Result<Exit, Failure> {
     report(context, &read_json(&answer)?)
 }
 
-/// Verifies the newest backup of each node in a directory. It needs no node.
+/// Verifies the newest backup of each node in a directory or its subdirectories. It needs no node.
 pub(super) fn verify_in(context: &Context, dir: &Path) -> Result<Exit, Failure> {
     let mut newest = BTreeMap::new();
-    for backup in found(dir)? {
+    for backup in found_by_member(dir)? {
         match backup.manifest {
             Ok(manifest) => drop(newest.insert(manifest.node.clone(), (backup.path, manifest))),
             Err(error) => context.style.note(&format!("{} is left out: {error}", backup.path.display())),
@@ -43,6 +43,22 @@ pub(super) fn verify_in(context: &Context, dir: &Path) -> Result<Exit, Failure> 
     let mut verifier = Verifier::default();
     let contributions = newest.into_values().map(|(path, manifest)| verified(&mut verifier, &path, manifest));
     report(context, &judge_set(&contributions.collect::<Result<Vec<_>, _>>()?))
+}
+
+/// Returns the backups, oldest first. Those of two members can have the same name, so each may have a subdirectory.
+fn found_by_member(dir: &Path) -> Result<Vec<Backup>, Failure> {
+    let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
+    // A backup in the making has a hidden name.
+    let visible = entries.filter(|entry| !entry.file_name().to_string_lossy().starts_with('.'));
+    let mut backups: Vec<Backup> = visible.filter_map(|entry| found(&entry.path()).ok()).flatten().collect();
+    match found(dir) {
+        Ok(direct) => backups.extend(direct),
+        Err(failure) if backups.is_empty() => return Err(failure),
+        Err(_) => {}
+    }
+    backups.sort_by(|a, b| (a.path.file_name(), &a.path).cmp(&(b.path.file_name(), &b.path)));
+    backups.dedup_by(|a, b| a.path == b.path);
+    Ok(backups)
 }
 
 fn verified(verifier: &mut Verifier, path: &Path, manifest: Manifest) -> Result<Contribution, Failure> {

@@ -38,12 +38,14 @@ impl Holdings {
         let control = service.members.snapshot();
         let named = control.members().keys().map(|node| (node, service.members.name(node)));
         let (members, removed): (Vec<_>, Vec<_>) = named.partition(|(node, _)| control.active(node));
+        let (_, damaged_objects) = service.cold_storage.reachable_objects();
         Extent {
             members: members.into_iter().map(|(node, name)| (node.to_string(), name)).collect(),
             removed: removed.into_iter().map(|(node, name)| (node.to_string(), name)).collect(),
             headers_as_of: self.headers_as_of.map(|time| time.to_string()),
             lacks: ClassSet::ALL.iter().flat_map(|class| self.lacks(service, class)).collect(),
             archived: redundancy::archived_alone(&*service.store, &service.cold_storage.sound_objects()),
+            in_damaged_objects: redundancy::archived_alone(&*service.store, &damaged_objects),
         }
     }
 
@@ -58,9 +60,9 @@ impl Holdings {
             let end = control.bound(&log).unwrap_or(u64::MAX).min(before.seq + 1);
             let mut absent =
                 ranges::clip(&ranges::union(&before.absent_seqs(class), &after.absent_seqs(class)), 0..end);
-            let expired = control.expired(&log, class);
+            let settled = ranges::union(&control.expired(&log, class), control.lost(&log, class));
             let deleted_everywhere = fates.iter().filter(|(of, _, fate)| *of == log && *fate == Fate::Irrelevant);
-            for needless in deleted_everywhere.map(|(_, seqs, _)| seqs).chain([&expired]).chain(archived.get(&log)) {
+            for needless in deleted_everywhere.map(|(_, seqs, _)| seqs).chain([&settled]).chain(archived.get(&log)) {
                 absent = ranges::subtract(&absent, needless);
             }
             for Stretch { seqs, events, .. } in stretches(&*service.store, after, class, &absent) {

@@ -42,6 +42,10 @@ struct Saved {
     /// Whether the directory was ever on another file system than the data. If it no longer is, its disk is gone.
     #[serde(default)]
     was_on_another_disk: bool,
+    /// When the first backup on request since the last scheduled one began. Later ones do not postpone the schedule, or
+    /// `backup.keep` would never be applied.
+    #[serde(default)]
+    first_requested_ms: Option<i64>,
 }
 
 /// The newest backup.
@@ -72,7 +76,13 @@ struct Schedule {
 
 impl Schedule {
     fn new(settings: BackupSettings, saved: Option<Saved>, now: Timestamp) -> Schedule {
-        let fresh = Saved { to: settings.to.clone(), since_ms: now.millis(), last: None, was_on_another_disk: false };
+        let fresh = Saved {
+            to: settings.to.clone(),
+            since_ms: now.millis(),
+            last: None,
+            was_on_another_disk: false,
+            first_requested_ms: None,
+        };
         let saved = saved.filter(|saved| saved.to == settings.to).unwrap_or(fresh);
         Schedule { settings, saved, failing: None, failures: 0 }
     }
@@ -82,7 +92,10 @@ impl Schedule {
         match &self.saved.last {
             // A backup dated in the future was made with a wrong clock, and must not stop the schedule until then.
             Some(last) if last.began_ms > now.millis() => now,
-            Some(last) => after(Timestamp::from_millis(last.began_ms), self.settings.every),
+            Some(last) => {
+                let from_ms = self.saved.first_requested_ms.map_or(last.began_ms, |first| first.min(last.began_ms));
+                after(Timestamp::from_millis(from_ms), self.settings.every)
+            }
             None => Timestamp::from_millis(self.saved.since_ms).min(now),
         }
     }
@@ -98,7 +111,14 @@ impl Schedule {
     fn succeeded(&mut self, made: Made) {
         self.saved.was_on_another_disk |= made.remark.is_none();
         self.saved.last = Some(made);
+        self.saved.first_requested_ms = None;
         self.failing = None;
+    }
+
+    fn count_requested(&mut self, made: Made) {
+        let first_ms = self.saved.first_requested_ms.unwrap_or(made.began_ms);
+        self.succeeded(made);
+        self.saved.first_requested_ms = Some(first_ms);
     }
 
     fn failed(&mut self, why: String, now: Timestamp) {
@@ -186,7 +206,7 @@ impl Scheduler {
             return;
         }
         match newest {
-            Some(made) => self.schedule.succeeded(made),
+            Some(made) => self.schedule.count_requested(made),
             None => {
                 tracing::warn!("the newest backup is gone or damaged; making another");
                 self.schedule.saved.last = None;
@@ -291,6 +311,17 @@ mod tests {
     fn a_restart_keeps_the_schedule_unless_the_directory_changes() {
         assert_eq!(hourly("/b", Some(made_at(0).saved), at(50)).next_attempt(at(50)), at(60));
         assert_eq!(hourly("/c", Some(made_at(0).saved), at(50)).next_attempt(at(50)), at(50));
+    }
+
+    #[test]
+    fn frequent_backups_on_request_postpone_the_schedule_only_once() {
+        let made = |minutes| made_at(minutes).saved.last.expect("it was made");
+        let mut schedule = made_at(0);
+        schedule.count_requested(made(30));
+        schedule.count_requested(made(60));
+        assert_eq!(schedule.next_attempt(at(60)), at(90));
+        schedule.succeeded(made(90));
+        assert_eq!(schedule.next_attempt(at(90)), at(150));
     }
 
     #[test]

@@ -18,6 +18,9 @@ pub struct Extent {
     pub lacks: Vec<Lack>,
     /// The number of events that are in cold storage instead.
     pub archived: u64,
+    /// The number of events that are not in the backup, and whose objects in cold storage were found damaged or missing.
+    #[serde(default)]
+    pub in_damaged_objects: u64,
 }
 
 /// Consecutive blocks whose bodies of a class are not in a backup. The first and the last have such a body.

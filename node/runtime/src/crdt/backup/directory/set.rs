@@ -56,6 +56,7 @@ pub fn judge_set(contributions: &[Contribution]) -> BackupSet {
     let current: Vec<&Part<'_>> = parts.iter().filter(|it| roster.members.contains_key(&it.manifest.node)).collect();
     let mut missing = holes(&parts, &current, roster);
     missing.extend(unknown_ends(&current, roster));
+    missing.extend(current.iter().filter_map(|part| part.damaged_objects()));
     let as_of = current.iter().map(|part| part.extent.headers_as_of.as_ref().unwrap_or(&part.manifest.made));
     BackupSet {
         whole: missing.is_empty() && !current.is_empty(),
@@ -113,6 +114,16 @@ impl<'a> Part<'a> {
 
     fn lacking_seqs(&self, log: &'a str, class: &'a str) -> Ranges {
         ranges::normalise(self.lacks(log, class).iter().map(|lack| lack.from..lack.until).collect())
+    }
+
+    /// Only a member that has read an object knows of its damage. The backups of the others still count on it.
+    fn damaged_objects(&self) -> Option<BackupGap> {
+        (self.extent.in_damaged_objects > 0).then(|| BackupGap {
+            name: self.manifest.name.clone(),
+            events: Some(self.extent.in_damaged_objects),
+            reason: "it has found damaged or missing objects in cold storage, whose events may be in no backup"
+                .to_owned(),
+        })
     }
 
     /// Whether the blocks of a log that it does not have were all sealed after the time of the set.
@@ -193,6 +204,14 @@ mod tests {
         let judged = judge_set(set);
         assert_eq!((judged.whole, judged.members.len()), (judged.missing.is_empty(), 3));
         judged.missing.into_iter().map(|gap| (gap.name, gap.events)).collect()
+    }
+
+    #[test]
+    fn a_set_does_not_count_on_an_object_that_one_member_has_found_damaged() {
+        let mut set = [backup("a", 9, 2..5, true), backup("b", 9, 0..0, true), backup("c", 9, 0..0, true)];
+        assert!(judge_set(&set).whole);
+        set[0].manifest.as_mut().unwrap().extent.as_mut().unwrap().in_damaged_objects = 3;
+        assert!(!judge_set(&set).whole);
     }
 
     #[test]
