@@ -1,12 +1,14 @@
 //! `vigil fields` and `vigil values`: list the fields of events and the values of a field, with counts.
 
 use clap::Args;
+use vigil_backend::Missing;
 use vigil_client::{Exit, Failure, read_json, segment};
 use vigil_index::limits::ANSWER_ROWS_DEFAULT;
 
 use crate::Context;
 use crate::args::query::QuerySelection;
 use crate::args::template;
+use crate::output::missing_data::report_gaps;
 use crate::output::table::{Cell, Table};
 use crate::output::{Paint, print_json};
 
@@ -80,6 +82,8 @@ fn show(
         table.push(vec![Cell::text(&name).paint(Paint::Cyan), Cell::number(&item["hits"].to_string())]);
     }
     table.print(&context.style)?;
+    let missing: Vec<Missing> = serde_json::from_value(answer["missing"].clone()).unwrap_or_default();
+    report_gaps(&context.style, &missing, &[]);
     if answer["complete"] == false {
         let why = answer["partial_reason"].as_str().unwrap_or("the node may lack events of other nodes");
         context.style.note(&context.style.paint_error(Paint::Yellow, &format!("incomplete: {why}")));

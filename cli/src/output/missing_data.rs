@@ -15,6 +15,37 @@ pub(crate) fn report_gaps(style: &OutputStyle, missing: &[Missing], warnings: &[
     }
 }
 
+/// Returns a line for each accepted loss. A result counts as complete despite them.
+pub(crate) fn accepted_losses(missing: &[Missing]) -> Vec<String> {
+    let lost = missing.iter().filter(|missing| missing.is_accepted_loss());
+    lost.map(|lost| format!("gap: {}", sentence(lost, now()))).collect()
+}
+
+/// Collects what the pages of a result lack, each cause once.
+#[derive(Default)]
+pub(crate) struct MissingData(Vec<Missing>);
+
+impl MissingData {
+    pub(crate) fn add(&mut self, missing: &[Missing]) {
+        for entry in missing {
+            if !self.0.iter().any(|known| known.node == entry.node && known.kind == entry.kind) {
+                self.0.push(entry.clone());
+            }
+        }
+    }
+
+    /// Prints the accepted losses, for a command that reports the other causes itself.
+    pub(crate) fn report_losses(&self, style: &OutputStyle) {
+        for line in accepted_losses(&self.0) {
+            print_stderr(&style.paint_error(Paint::Yellow, &one_line(&line)));
+        }
+    }
+
+    pub(crate) fn report(&self, style: &OutputStyle) {
+        report_gaps(style, &self.0, &[]);
+    }
+}
+
 /// `site-c: offline; ≈ 88 120 events missing, the oldest 2 h 14 m old; last seen 2 h 15 m ago`.
 pub(crate) fn sentence(missing: &Missing, now: Timestamp) -> String {
     let oldest = missing.oldest_missing.as_deref().and_then(|time| age(time, now));

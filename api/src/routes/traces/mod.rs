@@ -105,7 +105,9 @@ fn not_found(id: TraceId, loaded: &LoadedTrace) -> Failure {
     message.extend(loaded.partial_reason.clone());
     let hint = match loaded.missing.iter().any(|missing| missing.kind == MissingKind::Archived) {
         true => "`archive=true`, or `--archive` in a command, also searches cold storage",
-        false if !loaded.missing.is_empty() => "ask another node, or try again once this one has caught up",
+        false if !loaded.missing.iter().all(Missing::is_accepted_loss) => {
+            "ask another node, or try again once this one has caught up"
+        }
         false => "a span is sent some seconds after it ends, and only if its trace is sampled",
     };
     fail(FailureKind::NotFound, "no_such_trace", &message.join("; "), hint).into()

@@ -21,6 +21,7 @@ use crate::args::query::QuerySelection;
 use crate::args::template;
 use crate::commands::query::Pages;
 use crate::output::Paint;
+use crate::output::missing_data::MissingData;
 use crate::{Context, interrupt};
 use progress::Progress;
 use spool::Spool;
@@ -149,12 +150,15 @@ fn fetch(context: &Context, args: &ExportArgs, spool: &mut Spool) -> Result<Vec<
     let mut pages = Pages::new(&client, &args.question, usize::MAX, None).for_export();
     let mut progress = Progress::new(&context.style);
     let mut doubts: Vec<String> = Vec::new();
+    let mut missing = MissingData::default();
     while let Some(answer) = pages.next()? {
         answer.rows.iter().try_for_each(|row| spool.add(row))?;
         doubts.extend(answer.doubts());
+        missing.add(&answer.missing);
         progress.at(spool.count());
     }
     progress.end();
+    missing.report_losses(&context.style);
     doubts.dedup();
     Ok(doubts)
 }

@@ -4,13 +4,16 @@ use std::fs::File;
 use std::io::{Read, Write};
 use std::path::Path;
 
-use vigil_client::{Exit, Failure, StreamError};
+use vigil_backend::{PeerState, PeerStatus};
+use vigil_client::{Client, Exit, Failure, StreamError};
 use vigil_crdt::archive::{Decoder, Item, Totals};
 use vigil_model::units::{count_text, events_text};
 
 use super::progress::Progress;
 use super::{ExportArgs, cannot};
 use crate::Context;
+use crate::commands::peers;
+use crate::output::missing_data::report_gaps;
 
 /// Size of the read buffer.
 const PIECE_BYTES: usize = 256 * 1024;
@@ -22,6 +25,7 @@ pub(super) fn write(context: &Context, args: &ExportArgs, part: &Path) -> Result
         return Err(Failure::new(Exit::Usage, message).hint("choose by --node, --log, --class, --from and --to"));
     }
     let client = context.client()?;
+    let lagging = lagging_members(&client, args);
     let mut stream = client.stream("/v1/export", &parameters(args)).map_err(|why| match why {
         StreamError::NoAnswer(why) => client.failure(&why),
         StreamError::Refused(reply) => reply.refused(),
@@ -33,6 +37,7 @@ pub(super) fn write(context: &Context, args: &ExportArgs, part: &Path) -> Result
     let blocks = count_text(totals.blocks);
     let events = events_text(totals.records);
     context.style.note(&format!("{blocks} blocks with {events} in {}", args.file.display()));
+    report_gaps(&context.style, &[], &lagging);
     if totals.left_out == 0 {
         return Ok(Exit::Ok);
     }
@@ -41,6 +46,23 @@ pub(super) fn write(context: &Context, args: &ExportArgs, part: &Path) -> Result
         "{left_out} bodies are not in it: they have expired, are in cold storage, or no connected member has them"
     ));
     Ok(Exit::Partial)
+}
+
+/// Returns a warning for each selected member that may have blocks which the node lacks. That is no failure, because
+/// archives are how a node that is cut off hands its events over.
+fn lagging_members(client: &Client, args: &ExportArgs) -> Vec<String> {
+    let is_selected = |peer: &PeerStatus| {
+        let is_named = args.node.iter().any(|node| peer.name == *node || peer.node.starts_with(node));
+        let has_named_log = args.log.iter().any(|log| log.starts_with(&peer.node));
+        (args.node.is_empty() || is_named) && (args.log.is_empty() || has_named_log)
+    };
+    let may_have_more =
+        |peer: &PeerStatus| matches!(peer.state, PeerState::Offline | PeerState::Connecting | PeerState::CatchingUp);
+    // If the node does not answer, the export itself fails with the reason.
+    let members = peers::fetch(client).unwrap_or_default().into_iter();
+    let warning =
+        |peer: PeerStatus| format!("the archive may lack the latest events of {} ({})", peer.name, peer.state);
+    members.filter(is_selected).filter(may_have_more).map(warning).collect()
 }
 
 fn parameters(args: &ExportArgs) -> Vec<(&'static str, String)> {

@@ -7,7 +7,7 @@ use vigil_backend::Missing;
 use vigil_client::row::{Row, plain};
 use vigil_client::{Failure, read_json};
 
-use crate::output::missing_data::sentence;
+use crate::output::missing_data::{accepted_losses, sentence};
 use crate::output::relative_time;
 
 /// One page of rows, with information on its completeness.
@@ -20,7 +20,7 @@ pub(crate) struct Answer {
     pub(crate) complete: bool,
     partial_reason: Option<String>,
     #[serde(default)]
-    missing: Vec<Missing>,
+    pub(crate) missing: Vec<Missing>,
     /// Empty unless the node has asked other members.
     #[serde(default)]
     pub(crate) answered_by: Vec<String>,
@@ -66,8 +66,7 @@ impl Answer {
 
     /// Returns the warnings and hints to show with the rows, one per line.
     pub(crate) fn notes(&self) -> Vec<String> {
-        let lost = self.missing.iter().filter(|missing| missing.is_accepted_loss());
-        let gaps = lost.map(|lost| format!("gap: {}", sentence(lost, relative_time::now())));
+        let gaps = accepted_losses(&self.missing);
         self.doubts().into_iter().chain(gaps).chain(self.hints.iter().map(|hint| format!("hint: {hint}"))).collect()
     }
 

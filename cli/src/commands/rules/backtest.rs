@@ -1,8 +1,11 @@
 //! `vigil rules backtest`: shows what a rule would have found in the stored events.
 
+use std::cell::RefCell;
+
 use clap::Args;
 use serde::Deserialize;
 use serde_json::json;
+use vigil_backend::Missing;
 use vigil_client::row::Row;
 use vigil_client::{Client, Exit, Failure, read_json};
 use vigil_detect::Rule;
@@ -15,6 +18,7 @@ use vigil_runtime::backtest::{self, Events, Found};
 use super::{incidents, load, stored_events};
 use crate::Context;
 use crate::commands::query::Printer;
+use crate::output::missing_data::MissingData;
 use crate::output::table::{Cell, Table};
 use crate::output::{Paint, print_json, stdout};
 
@@ -34,6 +38,8 @@ pub(super) struct BacktestArgs {
 struct Counted {
     rows: Vec<Count>,
     complete: bool,
+    #[serde(default)]
+    missing: Vec<Missing>,
 }
 
 #[derive(Deserialize)]
@@ -60,6 +66,7 @@ pub(super) fn run(context: &Context, args: &BacktestArgs) -> Result<Exit, Failur
 struct Remote<'a> {
     client: &'a Client,
     from: &'a str,
+    missing: RefCell<MissingData>,
 }
 
 impl Events for Remote<'_> {
@@ -70,16 +77,22 @@ impl Events for Remote<'_> {
             let body = json!({ "q": backtest::count_query(filter), "from": self.from, "limit": 1, "format": "json" });
             read_json(&self.client.post_json("/v1/query", &[], &body)?)
         })?;
+        self.missing.borrow_mut().add(&counted.missing);
         Ok((counted.rows.first().map_or(0, |row| row.n), counted.complete))
     }
 
     fn each(&self, filter: &Filter, limit: usize, take: &mut dyn FnMut(Record<'_>, Row)) -> Result<bool, Failure> {
-        stored_events::each(self.client, filter, Some(self.from), limit, take)
+        let mut missing = self.missing.borrow_mut();
+        stored_events::ask_any_release(filter, |filter| {
+            stored_events::read_pages(self.client, filter, Some(self.from), limit, &mut missing, take)
+        })
     }
 }
 
 fn one(context: &Context, client: &Client, args: &BacktestArgs, rule: &Rule) -> Result<bool, Failure> {
-    let Some(found) = backtest::run(&Remote { client, from: &args.from }, rule, args.limit)? else { return Ok(true) };
+    let remote = Remote { client, from: &args.from, missing: RefCell::default() };
+    let Some(found) = backtest::run(&remote, rule, args.limit)? else { return Ok(true) };
+    remote.missing.into_inner().report(&context.style);
     if context.style.json {
         print_json(json!(found.result(rule, &args.from)).to_string().as_bytes())?;
         return Ok(found.complete);

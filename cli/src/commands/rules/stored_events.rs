@@ -8,6 +8,7 @@ use vigil_runtime::backtest::record_of;
 
 use crate::args::query::QuerySelection;
 use crate::commands::query::Pages;
+use crate::output::missing_data::MissingData;
 
 /// Calls `take` for up to `limit` events that match the filter, newest first. Returns whether every page was complete.
 pub(super) fn each(
@@ -17,7 +18,7 @@ pub(super) fn each(
     limit: usize,
     take: &mut dyn FnMut(Record<'_>, Row),
 ) -> Result<bool, Failure> {
-    ask_any_release(filter, |filter| read_pages(client, filter, from, limit, take))
+    ask_any_release(filter, |filter| read_pages(client, filter, from, limit, &mut MissingData::default(), take))
 }
 
 /// Sends a filter, and again with plain names if the node cannot parse it. Release `d8d5714` lacks `literal(…)`, but
@@ -32,11 +33,13 @@ pub(super) fn ask_any_release<T>(
     }
 }
 
-fn read_pages(
+/// Like [`each`], with the filter as it is. What the pages lack is added to `missing`.
+pub(super) fn read_pages(
     client: &Client,
     filter: &Filter,
     from: Option<&str>,
     limit: usize,
+    missing: &mut MissingData,
     take: &mut dyn FnMut(Record<'_>, Row),
 ) -> Result<bool, Failure> {
     let question =
@@ -45,6 +48,7 @@ fn read_pages(
     let mut complete = true;
     while let Some(page) = pages.next()? {
         complete &= page.complete;
+        missing.add(&page.missing);
         for row in page.rows {
             let unreadable =
                 |why| Failure::new(Exit::Partial, format!("an event in the response is unreadable: {why}"));
