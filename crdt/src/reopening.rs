@@ -64,6 +64,11 @@ impl Dropped {
         ranges::normalise(std::iter::once(self.retired..self.floor).chain(above.iter().cloned()).collect())
     }
 
+    /// Returns the seqs that are known to be deleted by a rule, after the keep rules and holds were asked.
+    pub fn by_rule(&self) -> Ranges {
+        ranges::subtract(&self.ranges(), &self.early())
+    }
+
     /// Whether the body at `seq` that arrived with this local sequence number has been dropped since. A later arrival
     /// may have brought it back.
     pub fn voids(&self, seq: u64, local_seq: u64) -> bool {

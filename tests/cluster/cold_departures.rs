@@ -127,6 +127,46 @@ fn the_objects_of_a_removed_member_expire_unless_a_hold_or_a_longer_rule_keeps_t
 }
 
 #[test]
+fn the_objects_of_a_removed_member_last_as_long_as_the_longest_archive_keep() {
+    let store = tempfile::tempdir().expect("a place for tests");
+    let without_rule = settings(store.path());
+    let with_keep = |store: &Path, age: &str| settings(store).replace("after:", &format!("keep: {age}, after:"));
+    // With a store of its own, it leaves the decision to the lab.
+    let store_of_hq = tempfile::tempdir().expect("a place for tests");
+    let mut cluster = Cluster::asking_members(&[
+        ("lab", &without_rule),
+        ("hq", &with_keep(store_of_hq.path(), "20d")),
+        ("shop", &without_rule),
+    ]);
+    for (days, archived) in [(30, 50), (10, 100)] {
+        cluster.sites[2].client().ingest(&dated_events(0..50, "old", -days * DAY));
+        wait_archived(&cluster.sites[0], archived);
+    }
+    cluster.wait_same_headers();
+    remove(&cluster.sites[0], "shop");
+    cluster.sites[2].kill();
+
+    cluster.sites[0].restart_with_settings(&with_keep(store.path(), "5d"));
+    let lab = &cluster.sites[0];
+    let archived = |lab: &Site| get(lab, "/v1/archive", &[])["events"].clone();
+    assert_eq!(lab.wait_for("an object expires", archived, |events| events != 100), 50);
+}
+
+#[test]
+fn an_explanation_reads_the_cold_storage_that_a_removed_member_has_left() {
+    let store = tempfile::tempdir().expect("a place for tests");
+    let cluster = Cluster::asking_members(&[("hq", &settings(store.path())), ("shop", &settings(store.path()))]);
+    cluster.sites[1].client().ingest(&dated_events(0..50, "old", -300));
+    let hq = &cluster.sites[0];
+    wait_archived(hq, 50);
+    hq.wait_equal(0, |hq| hq.records_here("logs"));
+    remove(hq, "shop");
+    let explained = run(&["explain", "case:old", "--from", "-30m", "--url", &hq.node().url]);
+    assert!(explained.status.success(), "{explained:?}");
+    assert!(!String::from_utf8_lossy(&explained.stdout).contains("matches nothing"), "{explained:?}");
+}
+
+#[test]
 fn an_object_stays_listed_if_the_remover_of_its_author_had_not_heard_of_it() {
     let store = tempfile::tempdir().expect("a place for tests");
     let shared = settings(store.path());

@@ -9,6 +9,8 @@ use crate::remote::failures::{freeze, signal};
 /// From now back to about the year 2001.
 const LONG_AGO_S: i64 = -25 * 365 * 86_400;
 pub(crate) const EXPIRY: &str = "retention: {grace: 0s, logs: {age: 30d}, traces: {age: 10s}}";
+const EXPIRY_WITH_KEEP_RULE: &str =
+    "retention: {grace: 0s, logs: {age: 30d}, traces: {age: 10s}, keep: [{where: 'case:kept', age: 20000d}]}";
 pub(crate) const COUNT: &str = "* | stats count() as n";
 
 fn name(site: &Site) -> String {
@@ -70,8 +72,7 @@ fn events_that_expire_before_their_neighbours_leave_no_copy_missing() {
 
 #[test]
 fn a_new_member_does_not_wait_for_expired_events_of_a_removed_author() {
-    let retention =
-        "retention: {grace: 0s, logs: {age: 30d}, traces: {age: 10s}, keep: [{where: 'case:kept', age: 20000d}]}";
+    let retention = EXPIRY_WITH_KEEP_RULE;
     let mut cluster = Cluster::with_clock(&TestClock::start(), &[("a", retention), ("b", retention)]);
     send_expiring_between_kept(&cluster.sites[1], LONG_AGO_S);
     cluster.sites[0].hurry("they expire on the other member", |a| a.records_here("logs") == 12);
@@ -169,6 +170,13 @@ fn the_last_holder_is_removed_only_with_now_and_its_loss_can_be_accepted() {
         site.wait_equal(vec![json!("complete"); 2], |site| copy_states(site, "a"));
     }
     assert!(command(&["query", COUNT]).contains("gap: a: lost: the loss of its logs in blocks "));
+    let files = tempfile::tempdir().expect("a place for tests");
+    let [rows, rule] = ["rows.csv", "rule.yml"].map(|name| files.path().join(name).display().to_string());
+    std::fs::write(&rule, "title: Any\nid: any\nquery: case:any\nwindow: 1m\nwhen: count > 5\n").expect("writable");
+    for words in [&["export", "--file", &rows][..], &["values", "case"], &["fields"], &["rules", "backtest", &rule]] {
+        assert!(command(words).contains("a: lost: the loss of its logs"), "{words:?}");
+    }
+    assert!(command(&["placement"]).contains("some are lost, as accepted on"));
     assert!(command(&["placement", "accept-loss", "--yes"]).contains("No events are lost"));
     let url = &left.node().url;
     let subscribed = run(&["subscribe", "all", "*", "--from-start", "--limit", "7", "--json", "--url", url]);
@@ -178,6 +186,74 @@ fn the_last_holder_is_removed_only_with_now_and_its_loss_can_be_accepted() {
         "{subscribed:?}"
     );
     assert_ne!(left.doctor("remote queries")["verdict"], "warning");
+}
+
+#[test]
+fn events_that_turn_up_after_their_loss_was_accepted_are_guarded_again() {
+    let (mut cluster, holder, third) = with_two_holders();
+    let files = tempfile::tempdir().expect("a place for tests");
+    let [whole, later] = ["whole.vigil", "later.vigil"].map(|name| files.path().join(name).display().to_string());
+    let vigil = |site: &Site, words: &[&str]| run(&[words, &["--url", &site.node().url]].concat());
+    assert!(vigil(&cluster.sites[0], &["export", "--node", "a", "--file", &whole]).status.success());
+    cluster.wait_same_headers();
+    let holder_name = name(&cluster.sites[holder]);
+    cluster.sites[0].kill();
+    cluster.sites[holder].kill();
+    let left = &cluster.sites[third];
+    wait_offline(left, "a");
+    let exported = vigil(left, &["export", "--class", "audit", "--file", &later]);
+    assert!(String::from_utf8_lossy(&exported.stderr).contains("may lack the latest events of a"), "{exported:?}");
+
+    for gone in ["a", &holder_name] {
+        assert_eq!(left.delete(&format!("/v1/peers/{gone}?now=true")).0, 200);
+    }
+    assert_eq!(left.post("/v1/placement/losses", "{}").1["accepted"], true);
+    let shows_loss = |site: &Site| site.placement("logs").to_string().contains("loss_accepted_at");
+    left.wait("the loss is shown", shows_loss);
+    left.wait("the events are back", |left| {
+        vigil(left, &["import", &whole]).status.success() && left.records_here("logs") == 100
+    });
+    left.wait("the loss is withdrawn", |left| !shows_loss(left));
+}
+
+#[test]
+fn the_age_of_the_remover_does_not_excuse_the_loss_of_what_another_member_keeps() {
+    let mut cluster = Cluster::with_clock(&TestClock::start(), &[("a", EXPIRY), ("b", "")]);
+    cluster.sites[1].client().ingest(&dated_events(0..10, "old", LONG_AGO_S));
+    cluster.sites[1].client().ingest(&dated_events(0..1, "new", 0));
+    cluster.sites[0].hurry("the old events expire here", |a| a.records_here("logs") == 1);
+    cluster.sites[1].kill();
+    wait_offline(&cluster.sites[0], "b");
+    let (status, refusal) = cluster.sites[0].delete("/v1/peers/b");
+    assert!(status == 409 && refusal.to_string().contains("10 events would be lost"), "{status} {refusal}");
+}
+
+#[test]
+fn kept_events_whose_holders_are_gone_are_lost_and_not_expired() {
+    let backups = tempfile::tempdir().expect("a place for tests");
+    let settings = format!("{EXPIRY_WITH_KEEP_RULE}\nbackup: {{to: '{}'}}", backups.path().display());
+    let mut cluster = Cluster::asking_members(&["a", "b", "c"].map(|name| (name, settings.as_str())));
+    cluster.place("logs", 2);
+    cluster.sites[0].client().ingest(&dated_events(0..10, "kept", LONG_AGO_S));
+    cluster.wait_records("logs", 20);
+    cluster.wait_same_headers();
+    let holders = cluster.sites[0].holders("logs", "a");
+    let holder = index_of(&cluster, &holders[1]);
+    cluster.sites[0].kill();
+    cluster.sites[holder].kill();
+    let left = &cluster.sites[3 - holder];
+    for holder in holders {
+        assert_eq!(left.delete(&format!("/v1/peers/{holder}?now=true")).0, 200);
+    }
+    // Missing bodies are looked at every three seconds.
+    let judged_by = std::time::Instant::now() + std::time::Duration::from_secs(8);
+    left.wait("it would have given them up", |_| std::time::Instant::now() > judged_by);
+    assert_eq!(count(left)["complete"], false);
+
+    let back_up = || run(&["backup", "--cluster", "--url", &left.node().url]).status.code();
+    assert_eq!(back_up(), Some(6));
+    assert_eq!(left.post("/v1/placement/losses", "{}").1["lost"][0]["events"], 10);
+    assert_eq!(back_up(), Some(0));
 }
 
 #[test]

@@ -116,6 +116,9 @@ pub struct AuthorPlacement {
     pub holders: Vec<HolderStatus>,
     /// Why its events have fewer copies than the rule asks for, other than that they are still being copied.
     pub shortfall: Option<String>,
+    /// When the loss of some of its events was last accepted, RFC 3339. The holders' states leave those out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub loss_accepted_at: Option<String>,
 }
 
 /// One member's copy of the events of an author.

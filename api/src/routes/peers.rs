@@ -97,7 +97,8 @@ pub(super) fn routes(api: &mut Routes) {
         op.details(
             "A connected member first stops accepting events and hands over what only it holds. The request lasts \
              while that makes progress; otherwise it fails with 409 `not_drained` and changes nothing. A member that \
-             is not connected is removed without that. Besides the peer's status, the response has `drained`, \
+             is not connected is removed without that, unless it is known to hold the last copy of an event. \
+             Besides the peer's status, the response has `drained`, \
              `lost_events` (those known) and a `warning` that says what is or may be lost, and names the member's \
              changes that the removal voids. During the handover the member refuses changes with 503 `departing`. \
              Events that another full member had received before it learned of the removal are kept, unless the key \

@@ -150,7 +150,8 @@ fn accept_loss(context: &Context, client: &Client, args: &AcceptLossArgs) -> Res
     if context.style.json {
         writeln!(out, "{}", String::from_utf8_lossy(&answer).trim_end())?;
     } else if report.lost.is_empty() {
-        writeln!(out, "No events are lost, apart from any whose loss was accepted before.")?;
+        writeln!(out, "No events are lost from the members' disks, apart from any whose loss was accepted before.")?;
+        writeln!(out, "That does not cover the objects in cold storage, which `vigil archive verify` checks.")?;
     } else {
         for line in lost_events(&report) {
             writeln!(out, "lost: {line}")?;
@@ -200,6 +201,7 @@ fn state(author: &AuthorPlacement) -> String {
         _ => format!("{} is {}", holder.name, holder.state),
     };
     let others = author.holders.iter().filter(|holder| holder.state != CopyState::Complete).map(describe);
-    let remarks: Vec<String> = author.shortfall.clone().into_iter().chain(others).collect();
+    let loss = author.loss_accepted_at.as_ref().map(|at| format!("some are lost, as accepted on {at}"));
+    let remarks: Vec<String> = author.shortfall.clone().into_iter().chain(others).chain(loss).collect();
     if remarks.is_empty() { "complete".to_owned() } else { remarks.join("; ") }
 }

@@ -66,7 +66,7 @@ impl Evidence {
             Op::Retire { .. } | Op::Expire { .. } => drop(self.retired.add(record)),
             Op::Storage { .. } => self.storage_policies.add(key, record),
             Op::Place { .. } | Op::Assign { .. } => self.placement_rules.add(key, record),
-            Op::AcceptLoss { .. } => self.losses.add(record),
+            Op::AcceptLoss { .. } | Op::WithdrawLoss { .. } => self.losses.add(record),
             Op::Coverage { .. } => self.coverages.add(key, record),
             Op::Table { .. } => self.tables.add(key, record),
             Op::Change { .. } | Op::Activate { .. } => self.documents.add(key, record),

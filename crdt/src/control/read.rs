@@ -99,6 +99,10 @@ fn read_op(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
         kind::ALLOW_COMPACTION => Op::AllowCompaction,
         kind::WAIVE => read_waivers(fields)?,
         kind::ACCEPT_LOSS => Op::AcceptLoss { ranges: read_ranges(fields)? },
+        kind::WITHDRAW_LOSS => Op::WithdrawLoss {
+            accepted_at: fields.time("control.accepted_at")?.ok_or(ReadError::Malformed)?,
+            ranges: read_ranges(fields)?,
+        },
         kind::STORAGE => read_storage(fields)?,
         kind::PLACE => read_place(fields)?,
         kind::ASSIGN => read_assign(fields)?,

@@ -21,6 +21,8 @@ use crate::shared_map::SharedMap;
 pub struct StoragePolicy {
     /// The age in milliseconds at which events of a class expire.
     pub max_age_ms: BTreeMap<Class, u64>,
+    /// The age in milliseconds at which it deletes objects from cold storage (`archive.keep`).
+    pub archive_age_ms: Option<u64>,
     /// The classes of which it deletes bodies to limit their size or to free disk space.
     pub size_limited: ClassSet,
     /// The placed classes of which it deletes bodies to free disk space. They are not among `size_limited`: that is a last
@@ -116,16 +118,28 @@ impl Control {
         self.evidence().storage_policies.0.get(node).map(|declared| &declared.policy)
     }
 
-    /// Whether a keep rule of `policy`, or a legal hold, may protect events of a class beyond their age.
+    /// Whether a legal hold, or a keep rule of `policy` or of a full member, may protect events of a class beyond their age.
     pub fn may_protect(&self, policy: &StoragePolicy, class: Class) -> bool {
-        policy.keep_rules != 0 || self.holds().active().any(|hold| hold.classes.has(class))
+        let mut policies = self.full_members().filter_map(|member| self.storage_policy(member)).chain([policy]);
+        policies.any(|policy| policy.keep_rules != 0) || self.holds().active().any(|hold| hold.classes.has(class))
     }
 
-    /// Returns the policy that gives an author's events of a class their age: the author's, or else that of the node `me`.
-    /// Older events that no member holds have expired, even if no mark says so yet.
-    pub fn ageing_policy(&self, me: &NodeId, author: &NodeId, class: Class) -> Option<&StoragePolicy> {
-        let mut policies = [author, me].into_iter().filter_map(|node| self.storage_policy(node));
-        policies.find(|policy| policy.max_age_ms.contains_key(&class))
+    /// Whether a full member has keep rules that `node` did not ask when it deleted events.
+    pub fn others_keep_more_than(&self, node: &NodeId) -> bool {
+        let own = self.storage_policy(node).cloned().unwrap_or_default();
+        self.full_members().filter_map(|member| self.storage_policy(member)).any(|theirs| theirs.keeps_more_than(&own))
+    }
+
+    /// Returns the policy by whose age an author's events of a class expire on all members, even if no mark says so yet.
+    ///
+    /// Only a full author's age deletes on other members. Otherwise the longest age decides, if each full member has one.
+    pub fn ageing_policy(&self, author: &NodeId, class: Class) -> Option<&StoragePolicy> {
+        let with_age = |node: &NodeId| self.storage_policy(node).filter(|it| it.max_age_ms.contains_key(&class));
+        if let Some(policy) = with_age(author).filter(|_| self.is_full(author)) {
+            return Some(policy);
+        }
+        let of_members: Option<Vec<&StoragePolicy>> = self.full_members().map(with_age).collect();
+        of_members?.into_iter().max_by_key(|policy| policy.max_age_ms.get(&class).copied())
     }
 
     /// Whether a node has ever declared that it prunes headers.
@@ -268,6 +282,9 @@ pub(super) fn push_storage(fields: &mut RecordBuilder, version: u32, policy: &St
     push_classes(fields, policy.size_limited);
     fields.push("control.keep_rules", Value::Int(i64::from(policy.keep_rules)));
     fields.push("control.relies_on_copies", Value::Int(i64::from(policy.relies_on_copies)));
+    if let Some(age_ms) = policy.archive_age_ms {
+        fields.push("control.archive_age_ms", Value::Int(i64::try_from(age_ms).unwrap_or(i64::MAX)));
+    }
     if policy.prunes_headers {
         fields.push("control.prunes_headers", Value::Int(1));
     }
@@ -296,6 +313,10 @@ pub(super) fn read_storage(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
     let site = if fields.has("control.site") { fields.text("control.site")? } else { "" };
     let policy = StoragePolicy {
         max_age_ms: unpack(fields.bytes("control.ages")?, age)?.into_iter().collect(),
+        archive_age_ms: fields
+            .has("control.archive_age_ms")
+            .then(|| fields.count("control.archive_age_ms"))
+            .transpose()?,
         size_limited: fields.classes()?,
         frees_disk: class_set("control.frees_disk")?,
         keep_rules: small("control.keep_rules")?,

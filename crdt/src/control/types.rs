@@ -276,6 +276,13 @@ pub enum Op {
         /// Sorted by log, class and seq.
         ranges: Vec<ExpiredRange>,
     },
+    /// States that the author holds bodies whose loss was accepted.
+    WithdrawLoss {
+        /// Later acceptances stand.
+        accepted_at: Timestamp,
+        /// Sorted by log, class and seq.
+        ranges: Vec<ExpiredRange>,
+    },
     /// Records a step towards reaching all events of an erasure request.
     Coverage { request: RequestId, step: CoverageStep },
     /// Records a step concerning the table of the lake that has this id.

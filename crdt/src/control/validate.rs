@@ -63,7 +63,7 @@ pub(super) fn check_op(op: &Op) -> Result<(), ControlError> {
         Op::Retire { positions } => check_retire(positions),
         Op::AllowCompaction => Ok(()),
         Op::Waive { waivers } => check_waivers(waivers),
-        Op::Expire { ranges } | Op::AcceptLoss { ranges } => check_expire(ranges),
+        Op::Expire { ranges } | Op::AcceptLoss { ranges } | Op::WithdrawLoss { ranges, .. } => check_expire(ranges),
         Op::Storage { policy, .. } => check_storage(policy),
         Op::Place { class, rule, .. } => check_place(*class, *rule),
         Op::Assign { class, holders, .. } => check_assign(*class, holders),

@@ -38,12 +38,14 @@
 //!   `control.classes` (those with a size limit), `control.keep_rules` (a digest, or 0), `control.relies_on_copies` (0
 //!   or 1), `control.site`?, `control.limits_peers`? (1), `control.prunes_headers`? (1), `control.offered`? (the set
 //!   of classes that it keeps for others, as a number), `control.frees_disk`? (the set of placed classes of which it
-//!   deletes the oldest bodies while its disk is nearly full)
+//!   deletes the oldest bodies while its disk is nearly full), `control.archive_age_ms`?
 //! - `placement.set`: on how many members a class is kept. Fields: `control.class`, `control.version`, `control.copies`
 //!   (0 for everywhere), and otherwise `control.across_sites` (0 or 1) and `control.restore_after_ms`
 //! - `placement.assign`: who keeps a class of one author's logs. Fields: `control.class`, `control.author` (32 bytes),
 //!   `control.version`, `control.holders` (2 to 16 different keys, 32 bytes each)
 //! - `loss.accept`: no member holds the bodies in these ranges of any logs. Fields: `control.ranges`
+//! - `loss.withdraw`: the author holds these bodies after all. Fields: `control.ranges`, `control.accepted_at` (the time
+//!   of the latest acceptance that it knows)
 //! - `compaction.allow`: the author agrees that members prune waived blocks. It has no fields.
 //! - `compaction.waive`: no member needs these blocks. Fields: `control.waivers` (at most 512; see `pruning/waiver.rs`)
 //! - `erasure.search`: every member must add its matching events to `control.request`. Fields: `control.filter` (a
@@ -155,6 +157,7 @@ pub(super) mod kind {
     pub(in crate::control) const PLACE: &str = "placement.set";
     pub(in crate::control) const ASSIGN: &str = "placement.assign";
     pub(in crate::control) const ACCEPT_LOSS: &str = "loss.accept";
+    pub(in crate::control) const WITHDRAW_LOSS: &str = "loss.withdraw";
     pub(in crate::control) const ALLOW_COMPACTION: &str = "compaction.allow";
     pub(in crate::control) const WAIVE: &str = "compaction.waive";
     pub(in crate::control) const SEARCH: &str = "erasure.search";
@@ -254,6 +257,10 @@ fn push_op(fields: &mut RecordBuilder, op: &Op) {
         Op::AllowCompaction => fields.push("control.kind", Value::Str(kind::ALLOW_COMPACTION)),
         Op::Waive { waivers } => push_waivers(fields, waivers),
         Op::AcceptLoss { ranges } => push_ranges(fields, kind::ACCEPT_LOSS, ranges),
+        Op::WithdrawLoss { accepted_at, ranges } => {
+            push_ranges(fields, kind::WITHDRAW_LOSS, ranges);
+            fields.push("control.accepted_at", Value::Time(*accepted_at));
+        }
         Op::Storage { version, policy } => push_storage(fields, *version, policy),
         Op::Place { class, version, rule } => push_place(fields, *class, *version, *rule),
         Op::Assign { class, author, version, holders } => push_assign(fields, *class, author, *version, holders),
@@ -320,6 +327,7 @@ pub(super) fn message(op: &Op) -> String {
         Op::AllowCompaction => "this node agrees to the compaction of logs".to_owned(),
         Op::Waive { waivers } => format!("{} runs of expired blocks are no longer needed", waivers.len()),
         Op::AcceptLoss { ranges } => format!("the loss of {} ranges of blocks is accepted", ranges.len()),
+        Op::WithdrawLoss { ranges, .. } => format!("{} ranges of lost blocks are back", ranges.len()),
         Op::Coverage { request, step } => step.message(request),
         Op::Table { table, step } => step.message(table),
         Op::Checkpoint { positions } => format!("checkpoint of {} logs", positions.len()),

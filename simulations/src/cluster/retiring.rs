@@ -29,6 +29,7 @@ impl Site {
         StoragePolicy {
             max_age_ms: AGING.iter().filter_map(|class| Some((class, self.retention?))).collect(),
             size_limited: if self.bodies_max.is_some() { DATA } else { ClassSet::NONE },
+            archive_age_ms: None,
             frees_disk: ClassSet::NONE,
             keep_rules: 0,
             relies_on_copies: self.edge.is_some(),

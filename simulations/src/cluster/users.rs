@@ -273,6 +273,7 @@ pub(crate) fn name_op(op: &Op) -> String {
         Op::Place { class, rule, .. } => format!("place {class}: {rule:?}"),
         Op::Assign { class, .. } => format!("move {class}"),
         Op::AcceptLoss { .. } => "accept a loss".to_owned(),
+        Op::WithdrawLoss { .. } => "withdraw a loss".to_owned(),
         Op::AllowCompaction | Op::Waive { .. } => "compact".to_owned(),
         Op::Storage { .. } => "declare storage".to_owned(),
         Op::Coverage { request, step } => format!("{step:?} for {request:?}"),

@@ -80,6 +80,7 @@ fn limited_policy(relies_on_copies: bool) -> StoragePolicy {
     StoragePolicy {
         max_age_ms: [(Class::Logs, 86_400_000)].into(),
         size_limited,
+        archive_age_ms: Some(86_400_000),
         frees_disk: ClassSet::one(Class::Traces),
         keep_rules: 7,
         relies_on_copies,
@@ -121,6 +122,10 @@ pub(super) fn samples() -> Vec<Op> {
         Op::ColdObjects { objects: vec![cold_objects(1, 0, 9, 0), cold_objects(1, 9, 300, 2)] },
         Op::ReplaceObjects { objects: vec![cold_objects(2, 0, 9, 1)] },
         Op::Expire { ranges: vec![ExpiredRange { log: log(1, 0), class: Class::Logs, seqs: 4..900 }] },
+        Op::WithdrawLoss {
+            accepted_at: Timestamp(7),
+            ranges: vec![ExpiredRange { log: log(2, 0), class: Class::Logs, seqs: 4..9 }],
+        },
         Op::Storage { version: 1, policy: StoragePolicy::default() },
         Op::Storage { version: 2, policy: limited_policy(true) },
         Op::Place { class: Class::Logs, version: 1, rule: None },
@@ -209,6 +214,10 @@ pub(super) fn any_evidence() -> impl Strategy<Value = Op> {
         1 => (1..3u32, proptest::option::of(2..4u8)).prop_map(|(version, copies)| Op::Place { class: Class::Logs, version, rule: copies.map(placed) }),
         1 => prop_oneof![
             (1..3u32, 2..4u8).prop_map(|(version, holder)| assign(version, holder)),
+            (any_log(), 0..9u64).prop_map(|(log, start)| {
+                let ranges = vec![ExpiredRange { log, class: Class::Logs, seqs: start..start + 2 }];
+                Op::WithdrawLoss { accepted_at: Timestamp::MAX, ranges }
+            }),
             (any_log(), 0..9u64).prop_map(|(log, start)| {
                 Op::AcceptLoss { ranges: vec![ExpiredRange { log, class: Class::Logs, seqs: start..start + 3 }] }
             }),

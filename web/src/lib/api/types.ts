@@ -444,6 +444,8 @@ export type AuthenticatorResponse = {
 /** The holders of the events that one member took in. */
 export type AuthorPlacement = {
   holders: HolderStatus[];
+  /** When the loss of some of its events was last accepted, RFC 3339. The holders' states leave those out. */
+  loss_accepted_at?: string;
   name: string;
   /** Whether it is no longer a member. */
   removed: boolean;

@@ -99,10 +99,13 @@ impl ColdStorage {
             return None;
         }
         let mut life = self.age_limit(class, false)?;
-        let age_ms = |node: &NodeId| control.storage_policy(node)?.max_age_ms.get(&class).copied();
+        let age_ms = |node: &NodeId| {
+            let policy = control.storage_policy(node)?;
+            policy.max_age_ms.get(&class).copied().max(policy.archive_age_ms)
+        };
         let keep_rules = |node: &NodeId| control.storage_policy(node).map_or(0, |policy| policy.keep_rules);
-        // Either of these would have ended the events on all members, whatever their own rules.
-        let ends_everywhere = self.settings.keep.is_some() || age_ms(owner).is_some();
+        // The author would have ended the events on all members, whatever their own rules.
+        let ends_everywhere = age_ms(owner).is_some();
         let me = self.members.me();
         for node in control.full_members().chain([owner]).filter(|node| **node != me) {
             // Only the digest of another node's keep rules is known.

@@ -1,8 +1,8 @@
 //! Stops waiting for bodies that expired before this node could fetch them.
 //!
 //! Retention leaves a missing body alone if a keep rule or a hold might protect it, until its author's mark arrives. That
-//! may take hours, and a removed or restricted author writes none. A body that is past its age and that no member holds
-//! was not protected, so the node gives it up.
+//! may take hours, and a removed or restricted author writes none. The node gives up a body that is past its age and that
+//! no member holds. If it may have been protected, a member must have deleted it by a rule; otherwise it counts as lost.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -47,7 +47,10 @@ impl Worker for ExpiredBodies {
         }
         for bodies in awaited {
             let unheld = match self.service.unheld(&bodies).await {
-                Ok(seqs) => BodyRanges { seqs, ..bodies },
+                Ok(unheld) if self.service.may_be_protected(&bodies) => {
+                    BodyRanges { seqs: ranges::subtract(&unheld.seqs, &unheld.unexplained), ..bodies }
+                }
+                Ok(unheld) => BodyRanges { seqs: unheld.seqs, ..bodies },
                 Err(why) => {
                     tracing::debug!(log = %bodies.log, %why, "cannot tell yet whether missing bodies have expired");
                     continue;
@@ -83,7 +86,7 @@ impl PlacementService {
             let fetched = self.rows.interest.follows(&me, &log.node).without(placement.skipped(&me, &log.node));
             for class in with_events().filter(|class| fetched.has(*class)) {
                 let missing = &head.missing[usize::from(class.number())];
-                if missing.is_empty() || control.ageing_policy(&me, &log.node, class).is_none() {
+                if missing.is_empty() || control.ageing_policy(&log.node, class).is_none() {
                     continue;
                 }
                 let seqs = ranges::subtract(missing, &control.archived(&log, class));
@@ -93,6 +96,12 @@ impl PlacementService {
             }
         }
         awaited
+    }
+
+    fn may_be_protected(&self, bodies: &BodyRanges) -> bool {
+        let control = self.members.snapshot();
+        let policy = control.ageing_policy(&bodies.log.node, bodies.class);
+        policy.is_none_or(|policy| control.may_protect(policy, bodies.class))
     }
 
     /// Gives up those of the bodies that are past their age, and returns whether there were any. It may block.
@@ -110,7 +119,7 @@ impl PlacementService {
     /// Returns the seqs of those bodies that are past their age, by their headers.
     fn past_their_age(&self, BodyRanges { log, class, seqs }: &BodyRanges) -> Ranges {
         let control = self.members.snapshot();
-        let policy = control.ageing_policy(&self.members.me(), &log.node, *class);
+        let policy = control.ageing_policy(&log.node, *class);
         let (Some(policy), Some(number)) = (policy, self.store.log_number(log)) else { return Vec::new() };
         let now = clock::now();
         let mut expired: Ranges = Vec::new();

@@ -37,8 +37,7 @@ impl PlacementService {
         let mut lost_ranges = Vec::new();
         let mut by_author: BTreeMap<(NodeId, Class), Tally> = BTreeMap::new();
         for absent in self.absent_bodies() {
-            // The members are asked one by one, so a body that changes its holder meanwhile escapes the first round.
-            let lost = self.without_held(self.without_held(absent).await?).await?;
+            let lost = self.without_held(absent).await?;
             let reader = self.clone();
             let (tally, lost) = blocking(move || (reader.tally(&lost), lost)).await?;
             let BodyRanges { log, class, seqs } = lost;
@@ -94,13 +93,13 @@ impl PlacementService {
     }
 
     async fn without_held(&self, bodies: BodyRanges) -> Result<BodyRanges, ClusterFailure> {
-        let seqs = self.unheld(&bodies).await.map_err(|why| {
+        let unheld = self.unheld(&bodies).await.map_err(|why| {
             let author = self.members.name(&bodies.log.node);
             let message = format!("it is not known whether {} of {author} are lost: {why}", bodies.class);
             let hint = "nothing was changed; start or upgrade that member, or remove it if it is gone for good";
             fail(FailureKind::Conflict, "member_unanswered", &message, hint)
         })?;
-        Ok(BodyRanges { seqs, ..bodies })
+        Ok(BodyRanges { seqs: unheld.seqs, ..bodies })
     }
 
     /// Counts the events from their headers. It may block.
@@ -108,7 +107,7 @@ impl PlacementService {
         let mut tally = Tally::NONE;
         let Some(number) = self.store.log_number(log) else { return tally };
         let control = self.members.snapshot();
-        let policy = control.ageing_policy(&self.members.me(), &log.node, *class);
+        let policy = control.ageing_policy(&log.node, *class);
         let now = clock::now();
         let gone = ranges::union(&control.expired(log, *class), &self.store.pruned(number).ranges());
         for seq in ranges::subtract(seqs, &gone).into_iter().flatten() {

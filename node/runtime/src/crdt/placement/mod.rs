@@ -8,6 +8,7 @@ mod balancing;
 mod choice;
 mod expired;
 mod losses;
+mod recovered;
 mod report;
 mod shortfalls;
 mod unheld;
@@ -28,6 +29,7 @@ use vigil_respond::MemberProblem;
 use self::balancing::{Balancing, Disk};
 use self::choice::Choice;
 use self::expired::ExpiredBodies;
+use self::recovered::RecoveredBodies;
 use self::report::{AuthorCopies, Reporter, Scope};
 use self::shortfalls::Shortfalls;
 use crate::base::calls::Calls;
@@ -176,6 +178,8 @@ impl Subsystem for PlacementService {
         tasks.worker(Plan::new("balancing").wake_on(tasks.control_changes()).long_rounds(), Balancing(self.clone()));
         let plan = Plan::new("expired-bodies").wake_on(tasks.log_changes()).wake_on(tasks.control_changes());
         tasks.worker(plan.debounce(expired::CHECK_EVERY), ExpiredBodies::new(self.clone()));
+        let plan = Plan::new("recovered-bodies").wake_on(tasks.log_changes()).wake_on(tasks.control_changes());
+        tasks.worker(plan.debounce(CHECK_EVERY), RecoveredBodies(self.clone()));
         Ok(())
     }
 

@@ -101,6 +101,7 @@ impl Reporter<'_> {
         let has_heard_full_members = control.full_members().all(|member| self.is_reachable(member));
         let describe = |(class, rule, author, holders): (Class, PlacementRule, NodeId, Vec<HolderState>)| {
             let has_heard_all = has_heard_full_members && (!control.active(&author) || self.is_reachable(&author));
+            let losses = control.accepted_losses().filter(|(log, of, _)| log.node == author && *of == class);
             let status = AuthorPlacement {
                 name: self.members.name(&author),
                 removed: !control.active(&author),
@@ -109,6 +110,7 @@ impl Reporter<'_> {
                     .map(|holder| self.holder_status(&control, holder, class, has_heard_all))
                     .collect(),
                 shortfall: self.shortfall(&control, class, rule, &author, &holders),
+                loss_accepted_at: losses.map(|(.., loss)| loss.at).max().map(|at| at.to_string()),
             };
             AuthorCopies { class, author, status }
         };

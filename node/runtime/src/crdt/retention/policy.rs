@@ -12,6 +12,7 @@ use super::pass::data_classes;
 pub(super) fn fixed(settings: &Settings, interest: &Interest) -> StoragePolicy {
     let follows_all_members = interest.nodes.is_none();
     StoragePolicy {
+        archive_age_ms: settings.cold_storage.keep.map(millis),
         relies_on_copies: settings.storage.drop_replicated_limit().is_some(),
         limits_peers: settings.storage.limits_peers(),
         prunes_headers: settings.storage.header_pruning.is_some(),
@@ -24,7 +25,6 @@ pub(super) fn fixed(settings: &Settings, interest: &Interest) -> StoragePolicy {
 /// Returns the policy of a node with the `configured` rules, of which those `in_force` are past their grace period.
 /// `placed` are the classes that have or had a placement rule.
 pub(super) fn of(configured: &Rules, in_force: &Rules, fixed: &StoragePolicy, placed: ClassSet) -> StoragePolicy {
-    let millis = |age: std::time::Duration| u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
     let ages = in_force.classes.iter().filter_map(|(class, rule)| Some((*class, millis(rule.age?))));
     // Limits are declared before they take effect, so that no member starts to count on this one.
     let with_size = configured.classes.iter().filter(|(_, rule)| rule.size.is_some());
@@ -37,6 +37,10 @@ pub(super) fn of(configured: &Rules, in_force: &Rules, fixed: &StoragePolicy, pl
         keep_rules: keep_digest(configured),
         ..fixed.clone()
     }
+}
+
+fn millis(age: std::time::Duration) -> u64 {
+    u64::try_from(age.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Returns a digest that is the same for rules that keep the same events, and 0 only if there are none.

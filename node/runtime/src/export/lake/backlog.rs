@@ -65,7 +65,7 @@ impl Lake {
         let mut blocks: BTreeMap<NodeId, u64> = BTreeMap::new();
         for head in self.store.log_heads() {
             // An author marks expired blocks only now and then, and a removed or restricted one never does.
-            let policy = control.ageing_policy(&self.members.me(), &head.log.node, class);
+            let policy = control.ageing_policy(&head.log.node, class);
             let may_be_protected = policy.is_some_and(|policy| control.may_protect(policy, class));
             let dropped = head.dropped_seqs(class);
             let has_expired = |seq, aged_from| {

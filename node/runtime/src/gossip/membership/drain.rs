@@ -7,6 +7,7 @@ use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use vigil_backend::{ClusterFailure, Departure, FailureKind, Handover, fail};
+use vigil_crdt::Dropped;
 use vigil_crdt::control::{Control, Op};
 use vigil_gossip::{Event, Lag};
 use vigil_model::units::events_text;
@@ -201,10 +202,11 @@ impl Membership {
     fn count_unexpired(&self, log: &LogId, class: Class, seqs: Range<u64>) -> u64 {
         let Some(head) = self.store.log_head(log) else { return 0 };
         let control = self.members.snapshot();
-        let policy = control.ageing_policy(&self.members.me(), &log.node, class);
+        let policy = control.ageing_policy(&log.node, class);
         let may_be_protected = policy.is_some_and(|policy| control.may_protect(policy, class));
         // The keep rules and holds were asked about these.
-        let retired = head.dropped.get(&class).map_or_else(Vec::new, |it| ranges::subtract(&it.ranges(), &it.early()));
+        let has_all_rules = !control.others_keep_more_than(&self.members.me());
+        let retired = head.dropped.get(&class).filter(|_| has_all_rules).map_or_else(Vec::new, Dropped::by_rule);
         let now = clock::now();
         let count = |seq: u64| {
             let is_retired = ranges::containing(&retired, seq).is_some();
