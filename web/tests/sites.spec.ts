@@ -79,7 +79,11 @@ test('sites join by invitation and by approval, go offline and are removed', asy
   await expectAccessible(page);
   await screenshot(page, 'sites-member');
   await click(dialog, 'Remove from cluster');
+  await dialog.getByLabel('Its key was stolen').check();
+  await screenshot(page, 'sites-remove');
+  const removal = page.waitForRequest((request) => request.method() === 'DELETE');
   await click(dialog, 'Remove permanently');
+  expect((await removal).url()).toContain('stolen=true');
   await expect(dialog.getByRole('heading', { name: 'Removed site-c' })).toBeVisible();
   await screenshot(page, 'sites-removed');
   await page.keyboard.press('Escape');

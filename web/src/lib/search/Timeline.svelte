@@ -14,7 +14,8 @@
   let { results, url, onrange }: { results: Results; url: SearchUrl; onrange: (range: TimeRange) => void } = $props();
 
   const buckets = $derived(results.hits ? toBuckets(results.hits) : []);
-  const missing = $derived(results.hits?.missing.map((site) => Date.parse(missingSince(site) ?? '') || 0) ?? []);
+  const awaited = $derived(results.hits?.missing.filter(({ kind }) => kind !== 'lost') ?? []);
+  const missing = $derived(awaited.map((site) => Date.parse(missingSince(site) ?? '') || 0));
   const range = $derived(isAllTime(url) && buckets.length ? absoluteRange(buckets[0].from, merge(buckets).to) : url);
   const onzoom = ({ from, to }: Bucket) => onrange(absoluteRange(from, to));
 

@@ -20,6 +20,7 @@
   let role = $state<RoleForm>();
   let reason = $state('');
   let atOnce = $state(false);
+  let stolen = $state(false);
   /** What the removal has lost. */
   let warning = $state('');
 
@@ -44,7 +45,7 @@
 
   async function remove(): Promise<string> {
     const message = `Removed ${peer.name}`;
-    const params = { reason, now: String(atOnce) };
+    const params = { reason, now: String(atOnce), stolen: String(stolen) };
     warning = (await api.delete<Api.RemovedPeer>(peerPath(peer), { params })).warning ?? '';
     return message;
   }
@@ -103,13 +104,17 @@
     </p>
     {#if isUnreachable(peer)}
       <Notice tone="warn">{peer.name} is unreachable. Events that only it holds will not be replicated.</Notice>
-    {:else}
-      <Checkbox
-        label="Remove at once, as for a stolen machine"
-        bind:checked={atOnce}
-        hint="Otherwise the site first hands over the events that only it holds."
-      />
     {/if}
+    <Checkbox
+      label="Remove at once"
+      bind:checked={atOnce}
+      hint="The cluster loses the events that only this site holds. Otherwise the site must hand them over first."
+    />
+    <Checkbox
+      label="Its key was stolen"
+      bind:checked={stolen}
+      hint="Removes it at once, and hides on every site those of its events that have not arrived here."
+    />
     <Field label="Reason" bind:value={reason} hint="Optional. Kept in the audit log." />
   {/if}
 </Dialog>

@@ -40,7 +40,8 @@
         columns={['Events of', 'Held by']}
         rows={rule.authors}
         key={(author) => `${rule.authors.indexOf(author)}`}
-        hasDetail={(author) => author.shortfall !== null || lacking(author).length > 0}
+        hasDetail={(author) =>
+          author.shortfall !== null || lacking(author).length > 0 || Boolean(author.loss_accepted_at)}
       >
         {#snippet row(author)}
           <th scope="row">
@@ -60,6 +61,9 @@
         {/snippet}
         {#snippet detail(author)}
           {#if author.shortfall}Too few copies: {author.shortfall}.{/if}
+          {#if author.loss_accepted_at}
+            <Status tone="warn">Some events are lost, as accepted on <Time value={author.loss_accepted_at} />.</Status>
+          {/if}
           {#each lacking(author) as { name, lacks_since }, at (at)}
             <span>{name} lacks some from <Time value={lacks_since ?? ''} /> on. </span>
           {/each}
