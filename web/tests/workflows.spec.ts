@@ -47,6 +47,8 @@ test('a workflow made in the editor asks a question in its incident', async ({ p
 
   await page.getByRole('link', { name: 'Disk full' }).click();
   await expect(page.getByText('Clean up: ask waiting')).toBeVisible();
+  // The explanation above moves the button when it arrives.
+  await expect(page.getByRole('list', { name: 'Summary' })).toBeVisible();
   await question.getByRole('button', { name: 'Yes' }).click();
   await expect(page.getByText('Clean up: ended: succeeded')).toBeVisible({ timeout: 60_000 });
   await screenshot(page, 'workflow-incident');
