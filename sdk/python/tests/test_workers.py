@@ -149,7 +149,8 @@ def test_gunicorn_with_preload(serve: Callable[..., Server]) -> None:
 
 def assert_protected(jobs: int) -> None:
     assert not [path for path in Path().rglob("*.log") if path.parent != Path("trail")]
-    assert b"job" not in all_bytes("trail")
+    # Without the quotes, the word occurs in Base64 now and then.
+    assert b'"job"' not in all_bytes("trail")
     AuditEngine(config=PROTECTED)
     assert [event.action.parameters.salary for event in AuditQuery.search()] == [REDACTED] * jobs
     assert verify().problems == []
