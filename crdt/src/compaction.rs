@@ -28,7 +28,10 @@ impl Survey<'_> {
     /// it, so its waiver replaces theirs.
     pub fn runs_to_waive(&self, me: &NodeId) -> Vec<(LogId, Range<u64>)> {
         let mut heads = self.store.log_heads();
-        heads.retain(|head| self.is_waived_by(me, head));
+        // A member that is away must not hold up the logs of others. If two sign for a while, their runs merge.
+        let recent = heads.iter().filter(|head| head.sealed.time() >= self.cutoff);
+        let present: BTreeSet<NodeId> = recent.map(|head| head.log.node).chain([*me]).collect();
+        heads.retain(|head| self.is_waived_by(me, head, &present));
         heads.sort_by_key(|head| head.log);
         let waivers = self.control.waivers();
         let restated = self.control.waivers_to_restate(me, self.cutoff).into_iter();
@@ -47,11 +50,11 @@ impl Survey<'_> {
         chosen
     }
 
-    fn is_waived_by(&self, me: &NodeId, head: &LogHead) -> bool {
+    fn is_waived_by(&self, me: &NodeId, head: &LogHead, present: &BTreeSet<NodeId>) -> bool {
         let is_of_cluster = self.control.log_cluster(&head.log) == Some(head.cluster);
         // The headers of a forked log are evidence.
         let is_forked = self.control.fork(&head.log).is_some();
-        is_of_cluster && !is_forked && self.control.waiver_signer(&head.log.node) == Some(*me)
+        is_of_cluster && !is_forked && self.control.waiver_signer(&head.log.node, present) == Some(*me)
     }
 
     /// Returns the seqs of a log that have no use apart from their own bodies.

@@ -27,6 +27,8 @@ struct World {
     uncompacted: Control,
     /// For each day, the length of each author's log at its start.
     days: Vec<Vec<u64>>,
+    /// A member that writes nothing.
+    away: Option<usize>,
 }
 
 fn append(store: &MemoryStore, block: &TestBlock) {
@@ -44,8 +46,8 @@ impl World {
         let authors = (1..=members).map(|n| Author::new(n, 1).in_cluster(cluster)).collect();
         let disk = MemoryDisk::new();
         let control = Control::new(cluster);
-        let mut world =
-            World { store: open(&disk), disk, authors, uncompacted: control.clone(), control, days: Vec::new() };
+        let uncompacted = control.clone();
+        let mut world = World { store: open(&disk), disk, authors, uncompacted, control, days: Vec::new(), away: None };
         world.write(0, Op::AllowCompaction);
         for member in 1..usize::from(members) {
             let (node, name) = (world.node(member), format!("member-{member}"));
@@ -80,7 +82,8 @@ impl World {
     }
 
     fn active(&self) -> Vec<usize> {
-        (0..self.authors.len()).filter(|member| self.control.active(&self.node(*member))).collect()
+        let present = (0..self.authors.len()).filter(|member| self.away != Some(*member));
+        present.filter(|member| self.control.active(&self.node(*member))).collect()
     }
 
     fn live(&mut self, days: usize) {
@@ -119,7 +122,7 @@ impl World {
         for (member, until) in ends.into_iter().enumerate().filter(|(_, until)| *until > 0) {
             let log = self.authors[member].log();
             self.store.retire(&log, Class::Logs, &prefix(until), Deletion::Planned).expect("there is room");
-            if self.control.active(&log.node) {
+            if self.active().contains(&member) {
                 self.write(member, Op::Retire { positions: vec![(log, Class::Logs, until)] });
             }
         }
@@ -309,6 +312,26 @@ fn another_member_compacts_the_log_of_a_removed_one() {
     world.live(12);
     assert!(headers(&world) < before / 3, "{} of {before}", headers(&world));
     world.check(&world.store);
+}
+
+#[test]
+fn the_log_of_a_removed_member_is_compacted_whichever_other_one_is_away() {
+    for away in [0, 1] {
+        let mut world = World::new(3);
+        world.live(12);
+        let (log, blocks) = (world.authors[2].log(), world.authors[2].chain().next_seq());
+        let number = world.store.log_number(&log).expect("stored");
+        let headers = |world: &World| blocks - world.store.pruned(number).blocks();
+        let before = headers(&world);
+        world.write(0, Op::Remove { node: log.node, positions: vec![(log, blocks)], reason: String::new() });
+        world.away = Some(away);
+        world.live(12);
+        assert!(headers(&world) < before / 2, "{} of {before} without member {away}", headers(&world));
+
+        world.away = None;
+        world.live(12);
+        world.check(&world.store);
+    }
 }
 
 #[test]

@@ -57,9 +57,9 @@ impl Control {
     }
 
     /// Returns the member that waives an author's blocks. Removed and restricted authors decide nothing, so one full
-    /// member does it for them.
-    pub fn waiver_signer(&self, author: &NodeId) -> Option<NodeId> {
-        if self.is_full(author) { Some(*author) } else { self.full_members().next().copied() }
+    /// member of those `present` does it for them.
+    pub fn waiver_signer(&self, author: &NodeId, present: &BTreeSet<NodeId>) -> Option<NodeId> {
+        if self.is_full(author) { Some(*author) } else { present.iter().copied().find(|node| self.is_full(node)) }
     }
 
     /// Whether its signer may speak for the log. Another member may do so only for an author that is not a full member,
