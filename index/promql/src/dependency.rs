@@ -8,7 +8,7 @@ use crate::ast::{Aggregation, Aggregator, Binary, Call, Expr, ExprKind, Operator
 use crate::duration::QueryTimes;
 use crate::function::Function;
 use crate::labels::METADATA;
-use crate::{LabelMatcher, LabelSet, Query, ValueType};
+use crate::{LabelMatcher, LabelSet, METRIC_NAME, Query, TextTest, ValueType};
 
 /// How the result of a query depends on one of its selectors.
 #[derive(Clone, Debug)]
@@ -25,6 +25,11 @@ pub struct Dependency<'a> {
 pub struct LabelNames(Grouping);
 
 impl Query {
+    /// Returns a metric that does not exist, and without which the query has no result.
+    pub fn missing_metric(&self, exists: &dyn Fn(&str) -> bool) -> Option<&str> {
+        missing_metric(&self.root, exists)
+    }
+
     /// Returns a dependency for each selector.
     pub fn dependencies(&self) -> Vec<Dependency<'_>> {
         let mut found = Vec::new();
@@ -82,6 +87,20 @@ impl LabelNames {
         let is_listed = |name: &&String| without || self.contains(name) && other.contains(name);
         let labels: BTreeSet<String> = listed.filter(is_listed).cloned().collect();
         LabelNames(Grouping { without, labels: labels.into_iter().collect() })
+    }
+}
+
+fn missing_metric<'e>(expr: &'e Expr, exists: &dyn Fn(&str) -> bool) -> Option<&'e str> {
+    let of = |inner: &'e Expr| missing_metric(inner, exists);
+    match &*expr.kind {
+        ExprKind::Selector(selector) => selector.matchers.iter().find_map(|matcher| match &matcher.test {
+            TextTest::Equal(name) if matcher.label == METRIC_NAME && !exists(name) => Some(name.as_str()),
+            _ => None,
+        }),
+        ExprKind::Call(call) if matches!(call.signature.function, Function::Absent) => None,
+        ExprKind::Binary(binary) if binary.operator == Operator::OR => of(&binary.right).and(of(&binary.left)),
+        ExprKind::Binary(binary) if binary.operator == Operator::Common(BinaryOperator::Unless) => of(&binary.left),
+        other => other.children().into_iter().find_map(of),
     }
 }
 

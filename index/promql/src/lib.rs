@@ -4,6 +4,7 @@
 //! samples of one series at a time. All times are milliseconds since 1970. Matching, selection and sorting are those
 //! of [`vigil_query::series`], which LogQL uses too. `README.md` lists the differences from Prometheus.
 
+mod absence;
 mod annotation;
 mod ast;
 mod dependency;
@@ -15,6 +16,7 @@ mod function;
 mod histogram;
 mod labels;
 pub mod limits;
+pub mod notation;
 mod parse;
 mod print;
 mod statistics;
@@ -22,6 +24,7 @@ mod storage;
 mod value;
 mod window;
 
+pub use absence::{Absence, Distortion};
 pub use annotation::{Annotation, Level, Notice};
 pub use ast::{Query, ValueType};
 pub use dependency::{Dependency, LabelNames};
