@@ -1,6 +1,7 @@
 //! Tests that rules are the same on every node, that no edit is lost, and that nothing takes effect until it is
 //! enabled.
 
+mod files;
 mod sources;
 
 use std::path::Path;

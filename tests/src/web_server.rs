@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use crate::{ReceivedRequest, free_port};
 
-/// Answers `/to/URL` with a redirect to that URL, `/error` with 500, `/hang` never, and all else with `all is well`.
+/// Answers `/to/URL` with a redirect to that URL, `/error` with 500, `/flaky` so two times in three, `/hang`
+/// never, and all else with `all is well`.
 pub struct WebServer {
     pub address: SocketAddr,
     got: Arc<Mutex<Vec<ReceivedRequest>>>,
@@ -66,10 +67,13 @@ impl Drop for WebServer {
 fn answer(mut stream: TcpStream, got: &Mutex<Vec<ReceivedRequest>>) -> Option<()> {
     let request = ReceivedRequest::read(&stream)?;
     let path = request.head.split(' ').nth(1)?.to_owned();
-    got.lock().expect("the lock is not poisoned").push(request);
+    let mut got = got.lock().expect("the lock is not poisoned");
+    got.push(request);
+    let is_third = got.len().is_multiple_of(3);
+    drop(got);
     let status = match path.strip_prefix("/to/") {
         Some(url) => format!("302 Found\r\nlocation: {url}"),
-        None if path == "/error" => "500 Oops".to_owned(),
+        None if path == "/error" || path == "/flaky" && !is_third => "500 Oops".to_owned(),
         None if path == "/hang" => {
             std::thread::sleep(Duration::from_secs(60));
             return None;

@@ -62,21 +62,50 @@ impl Heading {
     }
 }
 
-fn text_at<'d>(document: &'d Node, key: &str) -> Option<&'d str> {
+/// Returns a text for each rule, unless some belong together, as a correlation or a filter does with what it names.
+pub fn separate_rules(text: &str) -> Option<Vec<String>> {
+    let mut parts = vec![String::new()];
+    for line in text.split_inclusive('\n') {
+        let rest = line.strip_prefix("---").filter(|rest| rest.is_empty() || rest.starts_with(char::is_whitespace));
+        match rest {
+            Some(rest) => parts.push(rest.trim_start().to_owned()),
+            None => parts.last_mut()?.push_str(line),
+        }
+    }
+    let mut rules = Vec::new();
+    for part in parts {
+        let (documents, faults) = documents(&part);
+        match &documents[..] {
+            _ if !faults.is_empty() => return None,
+            [] | [Node { content: Content::Nothing, .. }] => {}
+            [document] if stands_alone(document) => rules.push(part),
+            _ => return None,
+        }
+    }
+    Some(rules)
+}
+
+fn stands_alone(document: &Node) -> bool {
+    let has = |key: &str| member(document, key).is_some();
+    (has("id") || has("name")) && !["correlation", "filter", "action"].into_iter().any(has)
+}
+
+pub(crate) fn text_at<'d>(document: &'d Node, key: &str) -> Option<&'d str> {
     scalar(member(document, key)?)
 }
 
 fn tags(document: &Node) -> Vec<&str> {
-    match member(document, "tags").map(|tags| &tags.content) {
-        Some(Content::List(items)) => items.iter().filter_map(scalar).collect(),
-        _ => Vec::new(),
-    }
+    items_at(document, "tags").iter().filter_map(scalar).collect()
 }
 
-fn group_names(rules: &Node) -> Vec<&str> {
-    match member(rules, "groups").map(|groups| &groups.content) {
-        Some(Content::List(groups)) => groups.iter().filter_map(|group| text_at(group, "name")).collect(),
-        _ => Vec::new(),
+pub(crate) fn group_names(rules: &Node) -> Vec<&str> {
+    items_at(rules, "groups").iter().filter_map(|group| text_at(group, "name")).collect()
+}
+
+pub(crate) fn items_at<'d>(document: &'d Node, key: &str) -> &'d [Node] {
+    match member(document, key).map(|list| &list.content) {
+        Some(Content::List(items)) => items,
+        _ => &[],
     }
 }
 

@@ -53,3 +53,5 @@ pub const EXPANDED_BYTES_MAX: usize = 2 * 1024 * 1024;
 pub const CORRELATION_DEPTH_MAX: usize = 32;
 /// Memory for the parsed YAML of all files of metric rules that are loaded together.
 pub const METRIC_FILES_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// Stored counts of one rule that are evaluated together when old ones have arrived.
+pub const BACKLOG_PARTIALS_MAX: usize = 500_000;

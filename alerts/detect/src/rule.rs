@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use vigil_lifecycle::Timing;
 use vigil_model::Severity;
 use vigil_query::Filter;
 /// A numeric comparison operator.
@@ -33,6 +34,7 @@ pub struct Rule {
 
 /// What a rule detects.
 #[derive(Clone, Debug, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "the detection of a rule is far larger than this")]
 pub enum RuleKind {
     /// A test of single events.
     Match(Match),
@@ -120,6 +122,8 @@ pub struct Window {
     pub grace: i64,
     /// How long a group, or a value of a field, is remembered after its last event, in nanoseconds.
     pub remember: i64,
+    /// `None` if the rule has none of its keys. Its incidents are then about what has happened, and wait for a person.
+    pub timing: Option<Timing>,
 }
 
 /// The test applied to the events of a window.

@@ -28,8 +28,8 @@ pub use incidents::{
 pub use label_matcher::{LabelMatcher, LabelMatcherError, Labels};
 pub use notice::{Notice, Status};
 pub use notifier::{
-    Cover, EXPLAINER, Effect, HandoverNotice, HandoverRecord, Handovers, Input, Notifier, Outcome, Shortfall, Withheld,
-    WithheldReason,
+    Cover, EXPLAINER, Effect, HandoverNotice, HandoverRecord, Handovers, Input, Mute, MuteKind, Notifier, Outcome,
+    Shortfall, Withheld, WithheldReason,
 };
 pub use settings::{Destination, GroupBy, Inhibition, Period, Receiver, Route, Settings, Times};
 pub use silence::{Signature, Silence, SilenceError, SilenceState, Silences};

@@ -8,7 +8,7 @@ pub const INCIDENTS_MAX: usize = 20_000;
 pub const ACTIONS_MAX: usize = 200_000;
 /// Days from the creation of a silence to its end.
 pub const SILENCE_DAYS_MAX: i64 = 366;
-/// Silences in memory; beyond this, the oldest are evicted and stop muting.
+/// Silences that are active or scheduled; further ones are refused. Twice as many are kept, with those that have ended.
 pub const SILENCES_MAX: usize = 10_000;
 /// Tests in one silence, route or inhibition.
 pub const LABEL_TESTS_MAX: usize = 32;

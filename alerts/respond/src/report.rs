@@ -59,6 +59,21 @@ pub fn write_section(f: &mut fmt::Formatter<'_>, title: &str, items: &[RankedIte
     Ok(())
 }
 
+/// Lists the first of the enabled rules whose data has never arrived, each with the reason.
+pub fn write_rules_without_data(f: &mut fmt::Formatter<'_>, rules: &[(&str, &str)]) -> fmt::Result {
+    const LISTED_MAX: usize = 10;
+    if !rules.is_empty() {
+        writeln!(f, "\nRules whose data has never arrived")?;
+    }
+    for (rule, reason) in rules.iter().take(LISTED_MAX) {
+        writeln!(f, "- {}: {}", shown(rule), shown(reason))?;
+    }
+    match rules.len().saturating_sub(LISTED_MAX) {
+        0 => Ok(()),
+        more => writeln!(f, "  `vigil rules coverage` lists {more} more."),
+    }
+}
+
 impl RankedItem<'_> {
     fn amount(&self) -> String {
         match &self.amount {

@@ -1,5 +1,4 @@
-//! Silences, which suppress the notifications of matching incidents. A maintenance window is a silence that starts
-//! later.
+//! Silences, which suppress the notifications of matching incidents.
 //!
 //! A silence is immutable, except that it can end earlier. The earliest end wins, so nodes agree regardless of arrival
 //! order, and a node that was offline for a month cannot revive an ended silence. A silence whose creation has not
@@ -12,9 +11,9 @@ use std::collections::BTreeMap;
 
 use vigil_model::{EventId, Hash, SilenceId, Timestamp};
 
-use crate::Case;
 use crate::label_matcher::LabelMatcher;
 use crate::limits::{LABEL_TESTS_MAX, SILENCE_DAYS_MAX, SILENCES_MAX};
+use crate::{ActionKind, Case};
 
 /// Which incidents to mute, and when.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -136,7 +135,7 @@ impl Silences {
         if known.made.as_ref().is_none_or(|(first, _)| signature < *first) {
             known.made = Some((signature, silence));
         }
-        self.keep_newest();
+        self.make_room();
     }
 
     /// Applies an earlier end. An end later than the known one is ignored.
@@ -146,7 +145,7 @@ impl Silences {
         if known.end.as_ref().is_none_or(|first| end < *first) {
             known.end = Some(end);
         }
-        self.keep_newest();
+        self.make_room();
     }
 
     /// Applies a permanent expiry.
@@ -155,7 +154,7 @@ impl Silences {
         if known.expired.as_ref().is_none_or(|first| signature < *first) {
             known.expired = Some(signature);
         }
-        self.keep_newest();
+        self.make_room();
     }
 
     /// Removes silences so old that they must have ended. Their ends are removed with them, never earlier.
@@ -178,6 +177,20 @@ impl Silences {
             }
         }
         has_changed
+    }
+
+    /// Returns the actions that end a silence again, in nobody's name, because the record of its end is being erased.
+    pub fn ends_to_restate(&self, is_erased: impl Fn(&EventId) -> bool, now: Timestamp) -> Vec<ActionKind> {
+        let is_lost = |it: &Signature| is_erased(&it.record) && !(it.by.is_empty() && it.note.is_empty());
+        let would_revive = |known: &SilenceState| {
+            known.made.as_ref().is_some_and(|(made, silence)| !is_erased(&made.record) && silence.until > now)
+        };
+        let restated = |(id, known): (SilenceId, &SilenceState)| match (&known.expired, &known.end) {
+            (Some(expired), _) => is_lost(expired).then_some(ActionKind::ExpireSilence(id)),
+            (None, Some((at, ended))) => is_lost(ended).then_some(ActionKind::EndSilence(id, *at)),
+            (None, None) => None,
+        };
+        self.iter().filter(|(_, known)| would_revive(known)).filter_map(restated).collect()
     }
 
     /// Iterates over the silences, oldest first.
@@ -206,9 +219,20 @@ impl Silences {
         spans.flat_map(|(from, until)| [from, until]).filter(|at| *at > now).min()
     }
 
-    fn keep_newest(&mut self) {
-        while self.known.len() > SILENCES_MAX {
-            self.known.pop_first();
+    /// Whether no further silence may be made.
+    pub fn is_full(&self, now: Timestamp) -> bool {
+        self.known.values().filter_map(SilenceState::span).filter(|(_, until)| *until > now).count() >= SILENCES_MAX
+    }
+
+    /// Drops those that end first, which have ended unless disconnected sites have each made thousands.
+    fn make_room(&mut self) {
+        if self.known.len() <= 2 * SILENCES_MAX {
+            return;
+        }
+        let mut by_end: Vec<_> = self.iter().map(|(id, known)| (known.span().map(|(_, until)| until), id)).collect();
+        by_end.sort_unstable();
+        for (_, id) in &by_end[..SILENCES_MAX / 10] {
+            self.known.remove(id);
         }
     }
 }

@@ -1,11 +1,11 @@
 //! The pages of a cluster, with their notices and subscribers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::Timestamp;
 
 use crate::limits::{DELETION_GRACE_MS, HISTORY_MS};
-use crate::{Notice, Page, Post, Subscribers};
+use crate::{Notice, Page, Period, Post, Subscribers};
 
 /// What a node has stored about status pages.
 #[derive(Clone, Debug, Default)]
@@ -25,6 +25,13 @@ pub struct Obsolete {
     pub posts: Vec<String>,
     pub requests: Vec<String>,
     pub subscribers: Vec<String>,
+}
+
+/// Maintenance that is under way or planned, and that concerns checks.
+pub struct MaintenanceWindow {
+    pub title: String,
+    pub checks: BTreeSet<String>,
+    pub period: Period,
 }
 
 impl Catalog {
@@ -48,7 +55,7 @@ impl Catalog {
         let mut is_covered = false;
         for (id, page) in &self.pages {
             for component in page.components.iter().filter(|it| it.checks.iter().any(|own| own == check)) {
-                let mut windows = self.notices(id).iter().flat_map(|notice| notice.maintenance_of(component));
+                let mut windows = self.notices(id).iter().flat_map(|notice| notice.maintenance_of(component, at));
                 if !windows.any(|window| window.contains(at)) {
                     return false;
                 }
@@ -56,6 +63,20 @@ impl Catalog {
             }
         }
         is_covered
+    }
+
+    pub fn maintenance_windows(&self, now: Timestamp) -> Vec<MaintenanceWindow> {
+        let mut windows = Vec::new();
+        for (id, page) in &self.pages {
+            for post in self.notices(id).iter().map(Notice::latest).filter(|post| !post.stage.is_final()) {
+                let Some(period) = post.window_at(now).filter(|period| period.to > now) else { continue };
+                let components = page.components.iter().filter(|component| component.is_among(&post.components));
+                let checks = components.flat_map(|component| component.checks.iter().cloned()).collect();
+                windows.push(MaintenanceWindow { title: post.title.clone(), checks, period });
+            }
+        }
+        windows.retain(|window| !window.checks.is_empty());
+        windows
     }
 
     /// Returns expired requests, notices that have left the history, and everything of deleted pages.

@@ -1,10 +1,12 @@
 //! Turns what a person submits into a post.
 
+use std::time::Duration;
+
 use vigil_model::Timestamp;
 
 use crate::limits::{BACKDATE_MS_MAX, POSTS_MAX, WINDOW_MS_MAX};
 use crate::page::{TextFault, check_name, check_text};
-use crate::{Impact, Notice, Page, Period, Post, Stage};
+use crate::{Impact, Notice, Page, Period, Post, Recurrence, Stage};
 
 /// A new notice, or an update of one. What an update leaves out stays as it is.
 #[derive(Clone, Debug, Default)]
@@ -19,6 +21,8 @@ pub struct Draft {
     /// With `until`, it makes a new notice one of maintenance.
     pub from: Option<Timestamp>,
     pub until: Option<Timestamp>,
+    /// After how long that maintenance repeats.
+    pub every: Option<Duration>,
     pub is_quiet: bool,
 }
 
@@ -39,6 +43,8 @@ pub enum InvalidDraft {
     Window,
     #[error("maintenance cannot be dated back by more than {} minutes", BACKDATE_MS_MAX / 60_000)]
     Backdated,
+    #[error("only maintenance repeats: after 1 to 366 whole days, and later than it ends")]
+    Recurrence,
     #[error("the page has {POSTS_MAX} updates; retract old notices")]
     Full,
 }
@@ -67,6 +73,7 @@ impl Draft {
         let previous = self.notice.as_deref().map(|prefix| Notice::find(notices, prefix)).transpose()?;
         let previous = previous.map(Notice::latest);
         let window = self.window(previous, now)?;
+        let recurrence = self.recurrence(previous, window, page)?;
         let stage = self.stage(previous, window.is_some())?;
         let ends_notice = stage.is_final() && previous.is_some_and(|post| !post.stage.is_final());
         if !ends_notice && notices.iter().map(|notice| notice.posts().len()).sum::<usize>() >= POSTS_MAX {
@@ -101,15 +108,16 @@ impl Draft {
             components,
             impact,
             window,
+            recurrence,
             is_quiet: self.is_quiet,
         })
     }
 
     fn window(&self, previous: Option<&Post>, now: Timestamp) -> Result<Option<Period>, InvalidDraft> {
-        let planned = previous.and_then(|post| post.window);
         if self.from.is_none() && self.until.is_none() {
-            return Ok(planned);
+            return Ok(previous.and_then(|post| post.window));
         }
+        let planned = previous.and_then(|post| post.window_at(now));
         if previous.is_some() && planned.is_none() {
             return Err(InvalidDraft::NotOfIncident);
         }
@@ -124,6 +132,25 @@ impl Draft {
             return Err(InvalidDraft::Backdated);
         }
         Ok(Some(Period { from, to }))
+    }
+
+    fn recurrence(
+        &self,
+        previous: Option<&Post>,
+        window: Option<Period>,
+        page: &Page,
+    ) -> Result<Option<Recurrence>, InvalidDraft> {
+        const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+        let recurrence = match self.every {
+            Some(every) => {
+                let days = (1..=366).find(|days| DAY * u32::from(*days) == every).ok_or(InvalidDraft::Recurrence)?;
+                Some(Recurrence { days, zone: page.zone.name().to_owned() })
+            }
+            None => previous.and_then(|post| post.recurrence.clone()),
+        };
+        let fits =
+            |it: &Recurrence| window.is_some_and(|window| window.to < window.from.plus(DAY * u32::from(it.days)));
+        if recurrence.iter().all(fits) { Ok(recurrence) } else { Err(InvalidDraft::Recurrence) }
     }
 
     fn stage(&self, previous: Option<&Post>, is_maintenance: bool) -> Result<Stage, InvalidDraft> {

@@ -57,7 +57,8 @@ impl Calendar {
     ) -> (Vec<Day>, Option<f64>) {
         let observed = Periods::union(checks.iter().flat_map(|check| check.observed.iter().copied()));
         let outages = Periods::union(checks.iter().flat_map(|check| check.outages.iter().copied()));
-        let maintenance = Periods::union(notices.iter().flat_map(|notice| notice.maintenance_of(component)));
+        let now = self.0.last().map_or(Timestamp::MIN, |(_, today)| today.to);
+        let maintenance = Periods::union(notices.iter().flat_map(|notice| notice.maintenance_of(component, now)));
         // A component was up only while none of its checks was down or silent.
         let silent = checks.iter().flat_map(|check| gaps(&check.observed));
         let not_up = Periods::union(silent.chain(outages.iter()).chain(maintenance.iter()));
@@ -70,11 +71,13 @@ impl Calendar {
             let down_ns = outages.within_except(*period, &maintenance);
             let observed_ns = observed.within_except(*period, &not_up) + down_ns;
             all_observed += observed_ns;
-            all_down += down_ns;
+            let failed_ns = checks.iter().map(|check| failed_time(check, *period, &not_up)).max().unwrap_or(0);
+            all_down += down_ns + failed_ns;
             let down_minutes = minutes(down_ns);
             let measured = match down_minutes {
                 MAJOR_MINUTES_MIN.. => State::MajorOutage,
                 1.. => State::PartialOutage,
+                0 if failed_ns > 0 => State::Degraded,
                 0 if maintenance.within(*period) > 0 => State::Maintenance,
                 0 if observed_ns == 0 => State::NoData,
                 0 => State::Operational,
@@ -85,6 +88,15 @@ impl Calendar {
         }
         (days, uptime(all_observed, all_down))
     }
+}
+
+/// Returns the part of a check's degraded time on a day that stands for its failed probes.
+fn failed_time(check: &Measurements, day: Period, except: &Periods) -> i64 {
+    let failed = |(period, percent): &(Period, u8)| {
+        let on_day = Period { from: period.from.max(day.from), to: period.to.min(day.to) };
+        (period.overlap(day) - except.within(on_day)) / 100 * i64::from(*percent)
+    };
+    check.degraded.iter().filter(|(period, _)| period.overlap(day) > 0).map(failed).sum()
 }
 
 /// Returns the times without observations since a check began, so that adding one does not blank the history. A check

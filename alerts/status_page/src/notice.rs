@@ -9,6 +9,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_model::Timestamp;
 
+use crate::Recurrence;
+use crate::limits::HISTORY_MS;
 use crate::{Component, Impact, Period, State};
 
 /// How far the work has come. The first four are for incidents, and the others for maintenance.
@@ -67,8 +69,27 @@ pub struct Post {
     pub impact: Option<Impact>,
     /// Only for maintenance.
     pub window: Option<Period>,
+    /// How that window repeats.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recurrence: Option<Recurrence>,
     /// Whether subscribers get no mail about it.
     pub is_quiet: bool,
+}
+
+impl Post {
+    /// Returns the window that is under way or comes next, or else the only one.
+    pub(crate) fn window_at(&self, now: Timestamp) -> Option<Period> {
+        let first = self.window?;
+        self.recurrence.as_ref().map_or(Some(first), |recurrence| recurrence.windows_after(first, now).next())
+    }
+
+    /// Returns its windows, of which those that repeat are limited to the history up to `now`.
+    fn windows(&self, now: Timestamp) -> Vec<Period> {
+        let (Some(first), Some(recurrence)) = (self.window, &self.recurrence) else {
+            return Vec::from_iter(self.window);
+        };
+        recurrence.windows_after(first, now.plus_millis(-HISTORY_MS)).take_while(|window| window.from <= now).collect()
+    }
 }
 
 /// An incident or a maintenance window.
@@ -109,18 +130,18 @@ impl Notice {
         self.latest().window.map_or(self.posts[0].at, |window| window.from)
     }
 
-    /// Returns when it has ended or is planned to; `None` for an open incident.
+    /// Returns when it has ended or is planned to; `None` for an open incident, and while maintenance repeats.
     pub(crate) fn end(&self) -> Option<Timestamp> {
         // A note that is added after the end does not move it.
         let closing = self.posts.iter().rev().take_while(|post| post.stage.is_final()).last().map(|post| post.at);
-        let planned = self.latest().window.map(|window| window.to);
+        let planned = self.latest().window.filter(|_| self.latest().recurrence.is_none()).map(|window| window.to);
         closing.into_iter().chain(planned).min()
     }
 
     /// Returns the stage at a time. Maintenance starts and ends by the clock.
     pub(crate) fn stage(&self, now: Timestamp) -> Stage {
         let latest = self.latest();
-        match latest.window {
+        match latest.window_at(now) {
             Some(window) if !latest.stage.is_final() && now >= window.to => Stage::Completed,
             Some(window) if !latest.stage.is_final() && now >= window.from => Stage::InProgress,
             _ => latest.stage,
@@ -128,13 +149,14 @@ impl Notice {
     }
 
     /// Returns the times in which it keeps a component under maintenance.
-    pub(crate) fn maintenance_of(&self, component: &Component) -> Vec<Period> {
+    pub(crate) fn maintenance_of(&self, component: &Component, now: Timestamp) -> Vec<Period> {
         let mut periods = Vec::new();
         for (post, holds) in self.affecting(component) {
-            let Some(window) = post.window else { continue };
-            // Only the first announcement reaches into the past.
-            let from = if post.id == post.notice { window.from } else { window.from.max(holds.from) };
-            periods.push(Period { from, to: window.to.min(holds.to) });
+            for window in post.windows(now) {
+                // Only the first announcement reaches into the past.
+                let from = if post.id == post.notice { window.from } else { window.from.max(holds.from) };
+                periods.push(Period { from, to: window.to.min(holds.to) });
+            }
         }
         periods
     }

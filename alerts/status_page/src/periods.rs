@@ -11,7 +11,7 @@ pub struct Period {
 }
 
 impl Period {
-    pub(crate) fn contains(self, time: Timestamp) -> bool {
+    pub fn contains(self, time: Timestamp) -> bool {
         self.from <= time && time < self.to
     }
 

@@ -14,9 +14,13 @@ use crate::{Component, Day, Moment, Notice, Page, Period, Stage, State};
 pub struct Measurements {
     /// `None` if it has no current verdict.
     pub is_up: Option<bool>,
+    /// Whether it is up, but many of its probes fail.
+    pub is_degraded: bool,
     /// Ascending.
     pub observed: Vec<Period>,
     pub outages: Vec<Period>,
+    /// When it was degraded, each with the percentage of the probes that failed.
+    pub degraded: Vec<(Period, u8)>,
 }
 
 /// What a node knows besides the page and its notices.
@@ -82,6 +86,9 @@ pub struct NoticeView {
     pub from: Moment,
     /// Null for an open incident.
     pub until: Option<Moment>,
+    /// The days after which maintenance repeats. `from` and `until` are then those of its current or next window.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub every_days: Option<u16>,
     /// The newest first.
     pub updates: Vec<UpdateView>,
 }
@@ -163,14 +170,17 @@ impl NoticeView {
         });
         // Maintenance that was called off before it began keeps the times that were announced.
         let until = notice.end().filter(|end| *end >= notice.began()).or(latest.window.map(|window| window.to));
+        let recurrence = latest.recurrence.as_ref().filter(|_| !latest.stage.is_final());
+        let next = recurrence.and(latest.window_at(now));
         NoticeView {
             id: notice.id().to_owned(),
             title: latest.title.clone(),
             stage: notice.stage(now),
             state: notice.open_impact().or(worst.map(State::from)).unwrap_or(State::Maintenance),
             components: affected.map(|component| component.name.clone()).collect(),
-            from: Moment(notice.began()),
-            until: until.map(Moment),
+            from: Moment(next.map_or(notice.began(), |next| next.from)),
+            until: next.map(|next| next.to).or(until).map(Moment),
+            every_days: recurrence.map(|recurrence| recurrence.days),
             updates: updates.collect(),
         }
     }
@@ -179,9 +189,10 @@ impl NoticeView {
 /// An announcement can make a component look worse than its checks, but only maintenance can excuse them.
 fn current_state(component: &Component, checks: &[Measurements], notices: &[Notice], now: Timestamp) -> State {
     let down = checks.iter().filter(|check| check.is_up == Some(false)).count();
-    let mut windows = notices.iter().flat_map(|notice| notice.maintenance_of(component));
+    let mut windows = notices.iter().flat_map(|notice| notice.maintenance_of(component, now));
     let measured = match down {
         _ if windows.any(|window| window.contains(now)) => State::Maintenance,
+        0 if checks.iter().any(|check| check.is_degraded) => State::Degraded,
         0 if checks.iter().any(|check| check.is_up.is_none()) => State::NoData,
         0 => State::Operational,
         _ if down == checks.len() => State::MajorOutage,

@@ -7,6 +7,7 @@
 
 mod check;
 mod heartbeat;
+mod intermittent;
 mod ledger;
 pub mod limits;
 mod policy;
@@ -15,10 +16,7 @@ mod tracker;
 
 pub use check::{Check, CheckError, Dns, Endpoint, HeaderValue, Http, KeywordSearch, Probe, Task};
 pub use heartbeat::{Calls, Heartbeat, Schedule, Signal};
-pub use ledger::{Hearing, History, Ledger, Outlook, Period, SiteOutlook, SiteState, Verdict};
+pub use ledger::{Agreement, Hearing, History, Ledger, Outlook, Period, SiteOutlook, SiteState, Verdict};
 pub use policy::{NetworkPolicy, Refused, parse_network};
 pub use report::{Entry, Health, Report, Session, View};
 pub use tracker::{Outcome, Tracker, next_round};
-
-/// What the rule id of a check's incidents begins with. The id of the check follows.
-pub const ORIGIN: &str = "check:";

@@ -47,3 +47,7 @@ pub const HOLD_MS: i64 = 15 * MINUTE_MS;
 pub const RESTATE_EVERY_MS: i64 = DAY_MS;
 /// A view that differs only in its reason is written at most this often.
 pub const NEW_REASON_EVERY_MS: i64 = 10 * MINUTE_MS;
+/// Once the other sites have been silent for this long, those that are left decide alone.
+pub const ALONE_AFTER_MS: i64 = 90_000;
+/// A degraded view is written again when its share of failed probes has changed by so many percentage points.
+pub const NEW_SHARE_POINTS: u8 = 5;

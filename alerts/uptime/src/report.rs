@@ -22,6 +22,11 @@ pub enum Health {
     Down {
         quorum: u32,
     },
+    /// This share of its probes fails, but never for the confirmation period.
+    Degraded {
+        quorum: u32,
+        percent: u8,
+    },
     /// The node cannot run it, which says nothing about the target.
     Unable,
     /// The node no longer runs it, has skipped a probe, or waits for the first call of its job.
@@ -86,6 +91,12 @@ impl Report {
                         text("check.quorum", &quorum.to_string());
                         "down"
                     }
+                    // An earlier release takes it for down, and so does not end its incident.
+                    Health::Degraded { quorum, percent } => {
+                        text("check.quorum", &quorum.to_string());
+                        text("check.failed_percent", &percent.to_string());
+                        "down"
+                    }
                     Health::Unable => "unable",
                     Health::Off => "off",
                 };
@@ -129,7 +140,13 @@ impl Report {
                     "up" => Health::Up,
                     "faltering" => Health::Suspect { was_up: true },
                     "failing" => Health::Suspect { was_up: false },
-                    "down" => Health::Down { quorum: text("check.quorum")?.parse().ok()? },
+                    "down" => {
+                        let quorum = text("check.quorum")?.parse().ok()?;
+                        match text("check.failed_percent") {
+                            Some(percent) => Health::Degraded { quorum, percent: percent.parse::<u8>().ok()?.min(100) },
+                            None => Health::Down { quorum },
+                        }
+                    }
                     "off" => Health::Off,
                     // Also a state of a later release, which must end the one before.
                     _ => Health::Unable,

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use vigil_model::{GroupKey, Timestamp};
 
-use crate::limits::{HOLD_MS, NEW_REASON_EVERY_MS, RESTATE_EVERY_MS, TEXT_BYTES_MAX};
+use crate::intermittent::Intermittent;
+use crate::limits::{HOLD_MS, NEW_REASON_EVERY_MS, NEW_SHARE_POINTS, RESTATE_EVERY_MS, TEXT_BYTES_MAX};
 use crate::{Health, View};
 
 /// The result of a probe, or the state of a heartbeat.
@@ -23,6 +24,9 @@ pub enum Outcome {
 #[derive(Clone, Debug, Default)]
 pub struct Tracker {
     view: Option<View>,
+    intermittent: Option<Intermittent>,
+    /// Why the last probe failed that did.
+    last_failure: String,
     /// The view is that of an earlier session, and must not be written.
     is_inherited: bool,
     is_reported: bool,
@@ -58,14 +62,48 @@ impl Tracker {
                     Some(failing @ (Health::Suspect { .. } | Health::Down { .. }, _)) => failing,
                     _ => (Health::Suspect { was_up: matches!(before, Some((Health::Up, _))) }, at),
                 };
-                (if at >= since.plus(confirm) { Health::Down { quorum: 1 } } else { health }, since, reason)
+                (
+                    if self.is_reported || at >= since.plus(confirm) { Health::Down { quorum: 1 } } else { health },
+                    since,
+                    reason,
+                )
             }
         };
+        self.follow_failures(health, &reason, at, confirm);
         self.view = Some(View { health, since, reason: one_short_line(&reason) });
+    }
+
+    fn follow_failures(&mut self, health: Health, reason: &str, at: Timestamp, confirm: Duration) {
+        if let Some(View { health: Health::Degraded { percent, .. }, reason, .. }) = &self.view {
+            self.intermittent = Some(Intermittent::resumed(at, *percent));
+            self.last_failure.clone_from(reason);
+        }
+        self.intermittent = match health {
+            Health::Up => self.intermittent.and_then(|known| known.after(false, at, confirm)),
+            Health::Suspect { .. } => {
+                self.last_failure = one_short_line(reason);
+                self.intermittent.and_then(|known| known.after(true, at, confirm)).or(Some(Intermittent::new(at)))
+            }
+            Health::Off => self.intermittent,
+            Health::Down { .. } | Health::Degraded { .. } | Health::Unable => None,
+        };
+    }
+
+    fn degraded_view(&self, quorum: u32) -> Option<View> {
+        let intermittent = self.intermittent.filter(|intermittent| intermittent.is_degraded)?;
+        let percent = match self.written.as_ref().map(|(_, written)| written.health) {
+            Some(Health::Degraded { percent, .. }) if percent.abs_diff(intermittent.percent()) < NEW_SHARE_POINTS => {
+                percent
+            }
+            _ => intermittent.percent(),
+        };
+        let health = Health::Degraded { quorum, percent };
+        Some(View { health, since: intermittent.since, reason: self.last_failure.clone() })
     }
 
     /// Notes that the node has no opinion any more.
     pub fn withdraw(&mut self, at: Timestamp) {
+        self.intermittent = None;
         if self.view.as_ref().is_some_and(|view| view.health != Health::Off) {
             self.view = Some(View { health: Health::Off, since: at, reason: String::new() });
             self.is_inherited = false;
@@ -84,7 +122,8 @@ impl Tracker {
 
     /// Returns the view if it must be written. `quorum` is the number of sites that must agree on a failure.
     pub fn to_write(&self, quorum: u32, now: Timestamp) -> Option<View> {
-        let view = self.view.as_ref().filter(|_| !self.is_inherited)?;
+        let degraded = self.degraded_view(quorum);
+        let view = degraded.as_ref().or(self.view.as_ref()).filter(|_| !self.is_inherited)?;
         let health = match view.health {
             Health::Down { .. } => Health::Down { quorum: if self.is_reported { 1 } else { quorum } },
             other => other,
@@ -157,6 +196,22 @@ mod tests {
         assert_eq!(written(tracker, 210, Outcome::Failure("reset".to_owned())), None);
         assert_eq!(written(tracker, 240, Outcome::Unable("no sockets".to_owned())), Some(Health::Unable));
         assert_eq!(written(tracker, 270, failure()), Some(Health::Suspect { was_up: false }));
+    }
+
+    #[test]
+    fn frequent_short_failures_degrade_a_check_until_it_is_steady() {
+        let last_written = |probes: String| {
+            let tracker = &mut Tracker::default();
+            let outcomes = probes.chars().map(|probe| if probe == 'x' { failure() } else { Outcome::Success });
+            Vec::from_iter((0..).zip(outcomes).filter_map(|(round, it)| written(tracker, round * 30, it)))
+                .pop()
+                .unwrap()
+        };
+        assert!(matches!(last_written("xx.".repeat(20)), Health::Degraded { quorum: 2, percent: 62..=71 }));
+        assert!(matches!(last_written("x.......".repeat(50) + &"x.".repeat(8)), Health::Degraded { .. }));
+        assert_eq!(last_written("xx.".repeat(20) + "xxx"), Health::Down { quorum: 2 });
+        assert_eq!(last_written("xx.".repeat(20) + &".".repeat(9)), Health::Up);
+        assert_eq!(last_written("x.......".repeat(20)), Health::Up);
     }
 
     #[test]

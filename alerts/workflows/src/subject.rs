@@ -100,6 +100,8 @@ pub struct Sighting {
     pub changed: Option<Timestamp>,
     /// The workflow whose threshold has opened it.
     pub opened_by: Option<String>,
+    /// How often it has come back soon after it was resolved.
+    pub reopenings: u32,
 }
 
 impl Sighting {
@@ -142,6 +144,7 @@ impl Sighting {
             attention,
             changed: changed.filter(|changed| can_start && now <= changed.plus_millis(settings.page_within)),
             opened_by: case.workflow().map(str::to_owned),
+            reopenings: case.reopenings(),
         }
     }
 }

@@ -32,6 +32,9 @@ pub trait AlertBackend: Send + Sync {
     /// Ends a silence immediately and permanently. Has no effect on one that has already ended.
     fn expire(&self, id: String, by: String) -> Boxed<'static, Result<SilenceStatus, ClusterFailure>>;
 
+    /// Returns what holds notifications back besides silences.
+    fn mutes(&self) -> Boxed<'static, Result<Vec<MuteStatus>, ClusterFailure>>;
+
     /// Returns the subjects of incidents, highest risk first.
     fn risks(&self) -> Boxed<'static, Result<Vec<RiskStatus>, ClusterFailure>>;
 
@@ -99,6 +102,9 @@ pub struct IncidentStatus {
     /// How urgent it is.
     pub severity: SeverityName,
     pub state: IncidentState,
+    /// The phase of its alert; absent if it is over, or its rule has no condition that can become clear.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub phase: Option<AlertPhase>,
     /// The labels that silences and routes match on.
     pub labels: BTreeMap<String, String>,
     /// Event time of the first evidence.
@@ -362,6 +368,9 @@ pub struct SilenceStatus {
     pub changed: String,
     /// Who ended it early.
     pub expired_by: Option<String>,
+    /// Why it may not last as long as it says; only in the answer to its creation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
 }
 
 open_enum! {
@@ -385,8 +394,54 @@ pub struct DestinationStatus {
     pub policy: Option<String>,
     /// The label tests of the matching route; empty for the root.
     pub route: Vec<String>,
-    /// The time interval that currently mutes it.
+    /// The time interval that currently mutes it, or else a silence, an inhibition or maintenance.
     pub muted_by: Option<String>,
+    /// All that apply besides its time interval.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub mutes: Vec<MuteStatus>,
+}
+
+/// Something that holds notifications back.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
+pub struct MuteStatus {
+    pub kind: MuteKind,
+    /// The silence's id, the interval, the inhibiting incident, the title of the maintenance, or the person.
+    pub name: String,
+    /// What it holds back.
+    pub covers: String,
+    /// Whether it applies now.
+    pub active: bool,
+    /// Its start, if it has a fixed one.
+    pub from: Option<String>,
+    pub until: Option<String>,
+}
+
+open_enum! {
+    /// A way to mute.
+    pub enum MuteKind {
+        Silence = "silence",
+        /// `mute` or `active` of a route.
+        TimeInterval = "time_interval",
+        Inhibition = "inhibition",
+        /// A window of a status page.
+        Maintenance = "maintenance",
+        QuietHours = "quiet_hours",
+    }
+}
+
+open_enum! {
+    /// Where an alert is in its lifecycle.
+    pub enum AlertPhase {
+        Firing = "firing",
+        /// This node lacks the data to tell whether it goes on.
+        Unknown = "unknown",
+        /// Its condition is clear, but not yet for long enough.
+        Recovering = "recovering",
+        /// Its condition has come back, and has not been steady since.
+        Flapping = "flapping",
+        /// Its condition is clear, but a person has reopened the incident.
+        Resolved = "resolved",
+    }
 }
 
 /// The outcome of a test notification on one channel.

@@ -47,6 +47,8 @@ open_enum! {
         Up = "up",
         /// It fails, and that has yet to be confirmed.
         Failing = "failing",
+        /// Many of its probes fail, but never for long.
+        Degraded = "degraded",
         /// Enough sites have confirmed a failure.
         Down = "down",
         /// It fails from a site, but too few other sites agree or can be heard.

@@ -94,10 +94,10 @@ pub use alert_requests::{
     bad_alert_request,
 };
 pub use alerts::{
-    AlertBackend, AnomalyChart, AnomalyWindow, CallbackRequest, CallbackResponse, CallbackService, Change,
-    DeliveryStatus, DestinationStatus, IncidentAlert, IncidentState, IncidentStatus, IncidentStory,
-    NotificationFailure, NotificationStatus, RiskPart, RiskReasons, RiskStatus, SilenceState, SilenceStatus,
-    TimelineEntryStatus, TimelineEvent,
+    AlertBackend, AlertPhase, AnomalyChart, AnomalyWindow, CallbackRequest, CallbackResponse, CallbackService, Change,
+    DeliveryStatus, DestinationStatus, IncidentAlert, IncidentState, IncidentStatus, IncidentStory, MuteKind,
+    MuteStatus, NotificationFailure, NotificationStatus, RiskPart, RiskReasons, RiskStatus, SilenceState,
+    SilenceStatus, TimelineEntryStatus, TimelineEvent,
 };
 pub use assets::{
     ASSETS_FILE_BYTES_MAX, Asset, AssetBackend, AssetCriticality, AssetEdit, AssetFileError, AssetImport,
@@ -189,7 +189,7 @@ pub use public_url::{InvalidPublicUrl, PublicUrl};
 pub use query::{Neighbours, QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailOrder, TailReceiver, TailStep};
 pub use rebuild::{RebuildRequest, RebuildStage, RebuildStatus};
 pub use replication::ReplicationBackend;
-pub use report::{Report, ReportBackend, ReportItem, ReportMeasure, ReportSection};
+pub use report::{Report, ReportBackend, ReportItem, ReportMeasure, ReportSection, RuleWithoutData};
 pub use retention::{
     ClassRetention, Expiring, HoldOrder, HoldRequest, HoldStatus, KeepStatus, Protected, RetentionBackend,
     RetentionStatus,

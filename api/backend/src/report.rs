@@ -28,8 +28,20 @@ pub struct Report {
     pub from: String,
     pub to: String,
     pub sections: Vec<ReportSection>,
+    /// The enabled rules whose data has never arrived.
+    #[serde(default)]
+    pub rules_without_data: Vec<RuleWithoutData>,
     /// What the report may be missing.
     pub warnings: Vec<String>,
+}
+
+/// A rule that cannot match anything that the cluster has.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
+pub struct RuleWithoutData {
+    /// The id of the rule, or of its file.
+    pub id: String,
+    pub title: String,
+    pub reason: String,
 }
 
 /// A ranking within a report.
@@ -84,7 +96,8 @@ impl fmt::Display for Report {
             let items: Vec<RankedItem> = section.items.iter().map(|item| item.ranked(&section.measure)).collect();
             report::write_section(f, &section.title, &items)?;
         }
-        Ok(())
+        let rules: Vec<_> = self.rules_without_data.iter().map(|it| (it.title.as_str(), it.reason.as_str())).collect();
+        report::write_rules_without_data(f, &rules)
     }
 }
 

@@ -113,6 +113,9 @@ pub struct StatusUpdateRequest {
     pub from: Option<String>,
     /// The end of maintenance. It makes a new notice one of maintenance.
     pub until: Option<String>,
+    /// After how many days maintenance repeats, like `7d`, until it is completed or cancelled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub every: Option<String>,
     /// Send no mail about this update.
     pub quiet: bool,
 }

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use vigil_backend::{RuleDetails, SilenceRequest, SilenceState, SilenceStatus};
+use vigil_backend::{MuteStatus, RuleDetails, SilenceRequest, SilenceState, SilenceStatus};
 use vigil_client::{Client, Exit, Failure, read_json, read_list, segment};
 use vigil_model::Timestamp;
 use vigil_model::units::parse_duration;
@@ -33,7 +33,7 @@ pub(crate) struct SilenceArgs {
 
 #[derive(Debug, Subcommand)]
 enum SilenceCommand {
-    /// List active and pending silences
+    /// List active and pending silences, and whatever else mutes
     List {
         /// Include expired silences
         #[arg(short, long)]
@@ -83,9 +83,11 @@ fn list(context: &Context, client: &Client, all: bool) -> Result<Exit, Failure> 
     let bytes = client.fetch("/v1/silences", &[])?;
     let mut silences: Vec<SilenceStatus> = read_list(&bytes, "silences")?;
     silences.retain(|silence| all || silence.state != SilenceState::Expired);
+    // An earlier release has no such list.
+    let mutes: Vec<MuteStatus> = read_list(&bytes, "mutes").unwrap_or_default();
     let mut out = stdout();
     if context.style.json {
-        let answer = serde_json::json!({ "silences": silences });
+        let answer = serde_json::json!({ "silences": silences, "mutes": mutes });
         writeln!(out, "{answer}")?;
     } else if silences.is_empty() {
         context.style.note("there is no silence");
@@ -94,6 +96,9 @@ fn list(context: &Context, client: &Client, all: bool) -> Result<Exit, Failure> 
             name_rules(client, silence);
         }
         out.write_all(table(&silences, relative_time::now()).render(&context.style).0.as_bytes())?;
+    }
+    if !context.style.json && !mutes.is_empty() {
+        write!(out, "\n{}", mutes_table(&mutes, relative_time::now()).render(&context.style).0)?;
     }
     out.flush()?;
     Ok(Exit::Ok)
@@ -113,6 +118,9 @@ fn add(context: &Context, client: &Client, args: AddArgs) -> Result<Exit, Failur
     let mut out = stdout();
     writeln!(out, "{}", silence.id)?;
     out.flush()?;
+    if let Some(warning) = &silence.warning {
+        context.style.note(&format!("warning: {warning}"));
+    }
     context.style.note(&format!(
         "quiet until {}; end it early: vigil silence expire {}",
         silence.until,
@@ -187,6 +195,25 @@ fn table(silences: &[SilenceStatus], now: Timestamp) -> Table {
             Cell::text(&silence.by),
             Cell::text(&silence.tests.join(" ")),
             Cell::text(&silence.comment),
+        ]);
+    }
+    table
+}
+
+fn mutes_table(mutes: &[MuteStatus], now: Timestamp) -> Table {
+    let mut table = Table::new(["ALSO MUTED BY", "WHEN", "NAME", "WHAT"]);
+    for mute in mutes {
+        let until = |time: &Option<String>| relative_time::until(time.as_ref()?, now);
+        let (when, paint) = match mute.active {
+            true => (until(&mute.until).map_or("now".to_owned(), |span| format!("{span} left")), Paint::Yellow),
+            false => (until(&mute.from).map_or("not now".to_owned(), |span| format!("in {span}")), Paint::Dim),
+        };
+        let kind = mute.kind.as_str().replace('_', " ");
+        table.push(vec![
+            Cell::text(&kind),
+            Cell::text(&when).paint(paint),
+            Cell::text(&mute.name),
+            Cell::text(&mute.covers),
         ]);
     }
     table

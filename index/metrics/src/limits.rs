@@ -22,6 +22,12 @@ pub(crate) const HELP_BYTES_MAX: usize = 4_096;
 pub(crate) const DESCRIPTIONS_MAX: usize = 100_000;
 /// Series beyond `metrics.max_series` that tell whether scraped targets are up.
 pub(crate) const TARGET_SERIES_RESERVE: usize = 20_000;
+/// The same for `ALERTS` and the other series that rules need themselves.
+pub(crate) const ALERT_SERIES_RESERVE: usize = 50_000;
+/// The same for the series of recording rules.
+pub(crate) const RECORDED_SERIES_RESERVE: usize = 100_000;
+/// All other series have a reserve of `metrics.max_series` divided by this.
+pub(crate) const SHARED_RESERVE_DIVISOR: usize = 5;
 /// Memory for the labels, numbers and recent samples of the series that one selector matches.
 pub(crate) const SELECTION_BYTES_MAX: usize = 512 * 1024 * 1024;
 /// The memory of a borrowed series in one numbering, besides its labels and rows.
@@ -56,3 +62,6 @@ const _: () = assert!(
     BATCH_BYTES + ROW_BYTES_MAX + BATCH_ROWS_MAX * 12 + 1_024 <= RECORD_BYTES_MAX,
     "a batch fits in a record, even if the time and number of each row take 12 bytes"
 );
+/// Input samples of one test case for rules, and its evaluations.
+pub(crate) const TEST_SAMPLES_MAX: usize = 10_000_000;
+pub(crate) const TEST_ROUNDS_MAX: i64 = 1_000_000;

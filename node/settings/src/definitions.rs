@@ -542,7 +542,7 @@ pub const SETTINGS: &[Setting] = &[
         kind: Kind::Count(1, 100_000_000),
         default: "1000000",
         help: "Series that this node takes in, counting those written in this hour or the last. Beyond it, new series \
-            are refused and the others go on.",
+            are refused and the others go on. Rules and small metrics have a reserve.",
     },
     Setting {
         path: "metrics.max_labels",

@@ -1,5 +1,6 @@
 //! Tests that uptime checks and heartbeats open one incident when enough sites agree, and only then.
 
+mod bad_days;
 mod probes;
 
 use serde_json::{Value, json};
@@ -42,7 +43,7 @@ fn a_stopped_server_is_one_incident_across_restarts_and_recovers() {
     let settings = settings.to_string();
     let mut cluster = Cluster::with_settings(&[("a", &settings), ("b", &settings)]);
     let mut server = WebServer::start("127.0.0.1");
-    let content = json!({"name": "Shop", "http": server.url("/"), "interval": "1s", "timeout": "60s", "confirm": "1s"});
+    let content = json!({"name": "Shop", "http": server.url("/"), "interval": "1s", "timeout": "60s", "confirm": "1s", "keep_firing_for": "1s", "quorum": 2});
     save(&cluster.sites[0], "shop", &content);
     cluster.sites.iter().for_each(|site| wait_for(site, "shop", "up: up up"));
     cluster.sites[0].wait("both sites have samples", |site| site.client().promql("probe_success == 1").len() == 2);
@@ -76,7 +77,7 @@ fn a_stopped_server_is_one_incident_across_restarts_and_recovers() {
 fn a_site_that_fails_alone_or_may_not_probe_opens_no_incident() {
     let server = WebServer::start("127.0.0.1");
     let mut cluster = Cluster::with_settings(&[("a", ALLOW), ("b", ALLOW), ("c", "")]);
-    let content = json!({"http": server.url("/"), "interval": "1s", "timeout": "60s", "confirm": "0s"});
+    let content = json!({"http": server.url("/"), "interval": "1s", "timeout": "60s", "confirm": "0s", "quorum": 2});
     save(&cluster.sites[2], "shop", &content);
     save(
         &cluster.sites[2],
@@ -118,7 +119,7 @@ fn a_call_to_any_node_counts_for_all() {
         url[url.find("/v1/").expect("a path")..].to_owned()
     };
     let call = |site: &Site, path: &str| site.client().get(path, &[]).expect("the node is reachable").status;
-    let hourly = json!({"heartbeat": "1h"});
+    let hourly = json!({"heartbeat": "1h", "keep_firing_for": "0s"});
     save(a, "backup", &hourly);
     save(a, "never", &json!({"heartbeat": "1s", "grace": "0s"}));
     let path = path_of("{}");

@@ -49,7 +49,8 @@ fn a_stopped_web_server_opens_one_incident_and_changes_the_page_until_it_returns
     assert_eq!(front_page().status, 404, "nothing is published yet");
 
     // Both checks watch the same server, but the second is under maintenance.
-    let check = format!("{{http: '{url}', interval: 1s, timeout: 30s, confirm: 2s}}");
+    let check =
+        format!("{{http: '{url}', interval: 1s, timeout: 30s, confirm: 2s, keep_firing_for: 1s, flap_window: 0s}}");
     for id in ["private-web", "private-admin"] {
         a.put(&format!("/v1/documents/checks/{id}"), &json!({"text": check, "activate": true}));
     }

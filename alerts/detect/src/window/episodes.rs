@@ -1,15 +1,18 @@
 //! Builds episodes from the windows in which a rule holds, and detects changes to report.
 //!
-//! Consecutive matching windows form one episode. After a day (or eight windows) a new episode starts, at midnight if
+//! Each time that a rule fires is one episode. After a day (or eight windows) a new episode starts, at midnight if
 //! the window length divides a day.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
+use vigil_lifecycle::Lifecycle;
 use vigil_model::limits::EPISODE_EVIDENCE_MAX;
 use vigil_model::{Episode, EventId, GroupKey, IncidentId, NodeId, Timestamp};
 
+use super::WRITE_WITHIN;
 use super::evaluate::Plan;
+use super::runs::Run;
 use super::series::{Cell, Series};
 use super::tally::{TimedEvent, tree};
 use crate::limits::EPISODE_ALIASES_MAX;
@@ -25,8 +28,8 @@ pub(super) struct ReportedEpisode {
     former: BTreeSet<IncidentId>,
     /// Number of events in its windows that have been evicted.
     evicted: u64,
-    /// When events came back, if it is about too few of them.
-    ended: Option<Timestamp>,
+    /// `None` if it does not end by itself.
+    lifecycle: Option<Box<Lifecycle>>,
     /// Whether it has changed since it was last reported.
     is_pending: bool,
     /// Whether it has been reported under its current id.
@@ -82,7 +85,7 @@ impl ReportedEpisode {
                 self.begin_as(old);
             }
             self.episode.unheard.clone_from(&old.episode.unheard);
-            self.ended = old.ended;
+            self.lifecycle.clone_from(&old.lifecycle);
             self.is_known = old.is_known;
             self.is_pending = old.is_pending || (self.last, &self.episode) != (old.last, &old.episode);
         }
@@ -110,10 +113,10 @@ impl Series {
     /// Rebuilds the episodes that may have changed, and returns those that are withdrawn. One that lost its first
     /// windows keeps its id, and is not withdrawn.
     pub(super) fn revise(&mut self, plan: &Plan, group: &GroupKey, bounds: &Bounds) -> Vec<Episode> {
-        let runs = self.runs(plan, bounds.kept);
+        let runs = self.runs(plan, bounds.kept, i64::MIN);
         let mut before = std::mem::take(&mut self.reported);
         let mut rebuilt = Vec::new();
-        for (first, last) in runs.into_iter().filter(|(_, last)| *last >= bounds.kept) {
+        for Run { first, last, .. } in runs.into_iter().filter(|run| run.last >= bounds.kept) {
             match before.entry(first) {
                 Entry::Occupied(old) if old.get().last == last && last < bounds.changed => {
                     self.reported.insert(first, old.remove());
@@ -137,18 +140,48 @@ impl Series {
         withdrawn
     }
 
-    /// Notes which episodes of a shortfall have ended, so that they are reported again.
-    pub(super) fn note_endings(&mut self, plan: &Plan) {
-        let endings: Vec<_> = self.reported.values().map(|reported| self.recovery_after(plan, reported.last)).collect();
-        for (reported, ended) in self.reported.values_mut().zip(endings) {
-            reported.is_pending |= reported.ended != ended;
-            reported.ended = ended;
+    /// Notes which episodes recover or have ended, so that they are reported again.
+    pub(super) fn note_endings(
+        &mut self,
+        plan: &Plan,
+        kept: i64,
+        complete: i64,
+        last_seen: &BTreeMap<NodeId, Timestamp>,
+    ) {
+        let Some(latest) = self.reported.values().next_back() else { return };
+        let known_until = self.known_until(plan, latest, last_seen).min(complete);
+        for Run { first, last, mut occurrence } in self.runs(plan, kept, known_until) {
+            if plan.window.timing.is_none() {
+                // A shortfall ends with the first event that refutes it.
+                occurrence.ended = self.recovery_after(plan, last);
+            }
+            let is_unknown = occurrence.is_open() && known_until.max(last) < complete && !plan.detects_absence;
+            let lifecycle = Lifecycle { holding_since: None, occurrence: Some(occurrence), is_unknown };
+            let Some(reported) = self.reported.get_mut(&first) else { continue };
+            reported.is_pending |= reported.lifecycle.replace(Box::new(lifecycle)).as_deref() != Some(&lifecycle);
         }
     }
 
-    /// Returns when the episode that begins in the window `first` ended.
-    pub(super) fn ended_at(&self, first: i64) -> Option<Timestamp> {
-        self.reported.get(&first)?.ended
+    /// Returns the last window of which it is known whether an episode goes on in it.
+    fn known_until(&self, plan: &Plan, episode: &ReportedEpisode, last_seen: &BTreeMap<NodeId, Timestamp>) -> i64 {
+        if plan.window.test.is_shortfall() {
+            // A group that is no longer expected has not recovered.
+            return self.recovery_after(plan, episode.last).map_or(episode.last, |_| i64::MAX);
+        }
+        // The absence of a member cannot be why an episode ends that has held without its events.
+        let authors = self.first_events(episode.last, episode.last).into_keys();
+        let heard = authors.filter_map(|node| last_seen.get(&node)).min();
+        heard.map_or(i64::MAX, |heard| heard.0.saturating_sub(WRITE_WITHIN).div_euclid(plan.window.span) - 1)
+    }
+
+    pub(super) fn is_unknown(&self) -> bool {
+        self.reported.values().next_back().and_then(|latest| latest.lifecycle.as_ref()).is_some_and(|it| it.is_unknown)
+    }
+
+    /// Returns the state of an episode whose evidence begins in the window `from`.
+    pub(super) fn lifecycle(&self, id: IncidentId, from: i64) -> Option<Lifecycle> {
+        let (_, reported) = self.reported.range(from..=from + 1).find(|(_, reported)| reported.episode.id == id)?;
+        reported.lifecycle.as_deref().copied()
     }
 
     /// Returns the last window of the episode that begins in the window `first`.
@@ -185,25 +218,10 @@ impl Series {
         changed.collect()
     }
 
-    /// Returns the runs of consecutive windows that hold. A very long run is split at fixed windows, so that it can be
-    /// reported without its whole history. The first run may begin before the window `kept`, where a reported one did.
-    fn runs(&self, plan: &Plan, kept: i64) -> Vec<(i64, i64)> {
-        let evicted = self.reported.range(..kept).next_back().filter(|(_, reported)| reported.last + 1 >= kept);
-        let mut runs = Vec::from_iter(evicted.map(|(first, _)| (*first, kept - 1)));
-        let mut began = evicted.map_or(i64::MIN, |(first, _)| *first);
-        for (&number, _) in self.held.range(kept..) {
-            match runs.last_mut() {
-                Some((_, last)) if *last + 1 == number => {
-                    let is_cut = number.rem_euclid(plan.lasts) == 0 && number - began >= plan.lasts;
-                    if is_cut { runs.push((number, number)) } else { *last = number }
-                }
-                _ => {
-                    began = number;
-                    runs.push((number, number));
-                }
-            }
-        }
-        runs
+    /// Returns the first window of the episode that reaches the window `kept` from the evicted ones.
+    pub(super) fn first_of_evicted(&self, kept: i64) -> Option<i64> {
+        let (first, reported) = self.reported.range(..kept).next_back()?;
+        (reported.last + 1 >= kept).then_some(*first)
     }
 
     /// Builds an episode from the windows that are kept.
@@ -234,7 +252,7 @@ impl Series {
             last,
             former: BTreeSet::new(),
             evicted: 0,
-            ended: None,
+            lifecycle: None,
             is_pending: true,
             is_known: false,
         }

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use vigil_lifecycle::Lifecycle;
 use vigil_model::{Episode, EventId, GroupKey, NodeId, Severity, Timestamp};
 
 use super::anomaly::Replay;
@@ -126,8 +127,7 @@ impl Windows {
     /// Adds a partial. It is ignored if its rule is unknown or counted something else at the time, or if its window is
     /// too old or more than a day ahead.
     pub fn add(&mut self, partial: &Partial) {
-        let ahead = self.now.0.saturating_add(DAY);
-        if partial.start.0 <= ahead
+        if !self.is_premature(partial)
             && let Some(judged) = self.rules.get_mut(&partial.rule)
         {
             judged.add(partial, self.now);
@@ -178,10 +178,26 @@ impl Windows {
         }
     }
 
-    /// Returns when events came back, if the episode is about too few of them.
-    pub fn ended_at(&self, episode: &Episode) -> Option<Timestamp> {
+    /// Returns the state of an episode; `None` if it does not end by itself.
+    pub fn lifecycle(&self, episode: &Episode) -> Option<Lifecycle> {
         let judged = self.rules.get(&episode.rule)?;
-        judged.groups.get(&episode.group)?.ended_at(episode.from.0.div_euclid(judged.plan.window.span))
+        judged.groups.get(&episode.group)?.lifecycle(episode.id, episode.from.0.div_euclid(judged.plan.window.span))
+    }
+
+    pub fn ended_at(&self, episode: &Episode) -> Option<Timestamp> {
+        self.lifecycle(episode)?.occurrence?.ended
+    }
+
+    /// Whether a partial is too old to raise an incident here, and needs a [`Backlog`](super::Backlog). More events
+    /// cannot cause a shortfall.
+    pub fn is_overdue(&self, partial: &Partial) -> bool {
+        let Some(RuleState { plan, .. }) = self.rules.get(&partial.rule) else { return false };
+        partial.start <= plan.start(plan.reported_from(self.now)) && !plan.window.test.is_shortfall()
+    }
+
+    /// Whether a partial is ignored because its window is too far ahead of this node's clock.
+    pub fn is_premature(&self, partial: &Partial) -> bool {
+        partial.start.0 > self.now.0.saturating_add(DAY) && self.rules.contains_key(&partial.rule)
     }
 
     /// Returns the first event of each node on whose counts an episode rests; `None` if they are not held.
@@ -291,10 +307,14 @@ impl RuleState {
                 self.bytes = (self.bytes + series.own_weight()).saturating_sub(before);
             }
             series.repack();
-            if visits && self.plan.window.test.is_shortfall() {
-                series.note_endings(&self.plan);
+            let may_end = match self.plan.window.timing {
+                Some(_) => visits || is_over || series.is_unknown(),
+                None => visits && self.plan.window.test.is_shortfall(),
+            };
+            if may_end {
+                series.note_endings(&self.plan, self.floor.max(judged_from), self.complete, last_seen);
             }
-            if visits || !self.plan.only_grows {
+            if visits || may_end || !self.plan.only_grows {
                 changed.extend(series.take_changed(&self.plan, reported_from, last_seen));
             }
         }

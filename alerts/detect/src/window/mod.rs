@@ -7,6 +7,7 @@
 //! `docs/guides/rules.md`.
 
 mod anomaly;
+mod backlog;
 mod baseline;
 mod count;
 mod episodes;
@@ -22,6 +23,7 @@ mod packed;
 mod partial;
 mod read;
 mod record;
+mod runs;
 mod series;
 mod tally;
 mod timeline;
@@ -33,6 +35,7 @@ mod when;
 mod tests;
 
 pub use anomaly::Observation;
+pub use backlog::{Backlog, Replayed};
 pub use count::Counts;
 pub use evaluate::Windows;
 pub use learning::Learning;

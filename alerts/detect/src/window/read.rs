@@ -3,8 +3,10 @@
 //! The format is described in `docs/guides/rules.md`.
 
 use std::ops::RangeInclusive;
+use std::time::Duration;
 
 use vigil_anomaly::limits::{HISTORY, LEARNING};
+use vigil_lifecycle::Timing;
 use vigil_model::tree::{Content, Entry, Fault, Node, Place};
 use vigil_model::{Hash, Severity, Timestamp, nearest, units};
 use vigil_query::{Filter, TimeRange, parse_stored};
@@ -18,7 +20,7 @@ use crate::rule::{AnomalyTest, Baseline, LogSource, Rule, RuleKind, Window, Wind
 use crate::sigma::tree::flag;
 
 /// All valid keys.
-const KEYS: [&str; 17] = [
+const KEYS: [&str; 20] = [
     "title",
     "id",
     "level",
@@ -36,6 +38,9 @@ const KEYS: [&str; 17] = [
     "remember",
     "learn",
     "grace",
+    Timing::KEYS[0],
+    Timing::KEYS[1],
+    Timing::KEYS[2],
 ];
 /// Keys that affect what a rule matches.
 const DECIDING: [&str; 9] =
@@ -153,6 +158,7 @@ impl<'n> Reader<'n> {
             let fits = (GRACE_MIN..=DAY).contains(&grace);
             fits.then_some(grace).ok_or_else(|| KeyError::GraceOutOfRange(text.to_owned()))
         });
+        let timing = self.timing();
         let span = span?;
         let when = when?;
         let has_members = !group_by.is_empty() || !matches!(when, When::Outlier(_));
@@ -161,7 +167,15 @@ impl<'n> Reader<'n> {
         let test = self.test(span, remember, when)?;
         let sliding = self.sliding(&test);
         let grace = grace.unwrap_or(GRACE);
-        Some(Window { source: source?, filter: filter?, group_by, span, sliding, test, grace, remember })
+        Some(Window { source: source?, filter: filter?, group_by, span, sliding, test, grace, remember, timing })
+    }
+
+    fn timing(&mut self) -> Option<Timing> {
+        Timing::KEYS.iter().find_map(|key| self.entry(key))?;
+        Some(Timing::default().overridden(|key| {
+            let length: Duration = self.read(key, units::parse_duration)?;
+            self.holds(key, length <= Timing::MAX, "it can be at most 1d").then_some(length)
+        }))
     }
 
     fn sliding(&mut self, test: &WindowTest) -> bool {

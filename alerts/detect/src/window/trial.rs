@@ -4,17 +4,16 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::{Class, Episode, Epoch, EventId, GroupKey, IncidentId, LogId, NodeId, Record, Timestamp};
+use vigil_model::{Class, Episode, Epoch, EventId, GroupKey, LogId, NodeId, Record, Timestamp};
 use vigil_query::Fields;
 
+use super::backlog::replay;
 use super::gather::group_of;
-use super::{Counts, DAY, Windows};
+use super::{Counts, Replayed};
 use crate::{Rule, RuleKind, View, Window};
 
 /// The events of a trial are in no log.
 const LOG: LogId = LogId { node: NodeId([0; 32]), epoch: Epoch([0; 16]) };
-/// How far the clock advances at once: [`Windows`] ignores partials from more than a day ahead.
-const STEP: i64 = DAY / 2;
 
 /// Counts events in any order, then evaluates `when` with the code that a node uses.
 pub struct Trial<'r> {
@@ -66,27 +65,12 @@ impl<'r> Trial<'r> {
 
     /// Runs the clock from the first event to `end`.
     pub fn judge(mut self, end: Timestamp) -> TrialOutcome {
-        let mut partials = self.counts.finish().into_iter().peekable();
-        let Some(mut now) = partials.peek().map(|first| first.start) else { return TrialOutcome::default() };
-        let mut windows = Windows::new(std::slice::from_ref(self.rule), now);
-        let mut episodes = BTreeMap::<IncidentId, Episode>::new();
-        let mut overflowing = false;
-        while now < end {
-            now = Timestamp(now.0.saturating_add(STEP)).min(end);
-            while let Some(partial) = partials.next_if(|partial| partial.start <= now) {
-                windows.add(&partial);
-            }
-            for episode in windows.judge(now, &BTreeMap::new()) {
-                episode.aliases.iter().for_each(|alias| drop(episodes.remove(alias)));
-                episodes.insert(episode.id, episode);
-            }
-            overflowing |= windows.overflowing().next().is_some();
-        }
+        let Replayed { episodes, overflowing } = replay(self.rule, self.counts.finish(), end);
         let named = |episode: Episode| {
             let group = self.groups.get(&episode.group).cloned().unwrap_or_default();
             (episode, group)
         };
-        let mut episodes: Vec<_> = episodes.into_values().filter(|episode| !episode.withdrawn).map(named).collect();
+        let mut episodes: Vec<_> = episodes.into_iter().map(named).collect();
         episodes.sort_by(|(one, group), (other, other_group)| (one.from, group).cmp(&(other.from, other_group)));
         TrialOutcome { episodes, overflowing }
     }

@@ -16,6 +16,8 @@ pub struct AlertBook {
     alerts: BTreeMap<AlertKey, Alert>,
     /// The alerts whose cases are out of date, with the earliest run that has changed.
     changed: BTreeMap<AlertKey, Timestamp>,
+    /// When this node last evaluated each source.
+    evaluated: BTreeMap<AlertSource, Timestamp>,
 }
 
 #[derive(Debug, Default)]
@@ -25,6 +27,8 @@ struct Alert {
     details: Option<Arc<AlertDetails>>,
     /// The runs that have been handed out as the beginning of a case.
     with_case: BTreeSet<Timestamp>,
+    /// Whether this node lacks the data to decide about it. Other nodes may have it.
+    is_unknown: bool,
 }
 
 impl Alert {
@@ -33,7 +37,7 @@ impl Alert {
     }
 
     fn is_open(&self) -> bool {
-        self.standing().is_some_and(|standing| standing.ended.is_none())
+        self.standing().is_some_and(|standing| standing.occurrence.is_open())
     }
 }
 
@@ -66,6 +70,7 @@ impl AlertBook {
     pub fn forget(&mut self, now: Timestamp) {
         let oldest = now.plus_millis(-INCIDENT_DAYS_MAX * 86_400_000);
         self.alerts.retain(|_, alert| alert.history.last_at() >= oldest);
+        self.evaluated.retain(|_, at| *at >= oldest);
     }
 
     pub fn is_empty(&self) -> bool {
@@ -76,17 +81,33 @@ impl AlertBook {
         self.alerts.get(key)?.standing()
     }
 
+    /// Notes that this node has evaluated a source, and could not decide about the alerts with these labels.
+    pub fn note_evaluation(&mut self, source: AlertSource, unknown: &BTreeSet<GroupKey>, at: Timestamp) {
+        for (key, alert) in self.alerts.range_mut(first_key(source)..).take_while(|(key, _)| key.source == source) {
+            self.evaluated.insert(source, at);
+            let is_unknown = unknown.contains(&key.labels);
+            if std::mem::replace(&mut alert.is_unknown, is_unknown) != is_unknown
+                && let Some(standing) = alert.standing()
+            {
+                self.changed.entry(key.clone()).or_insert(standing.occurrence.since);
+            }
+        }
+    }
+
+    pub fn last_evaluation(&self, source: AlertSource) -> Option<Timestamp> {
+        self.evaluated.get(&source).copied()
+    }
+
     /// Returns the alerts of one source, including those that have ended.
     pub fn of_source(&self, source: AlertSource) -> impl Iterator<Item = (&AlertKey, Standing)> {
-        let first = AlertKey { source, labels: GroupKey::default(), rule: String::new() };
-        let alerts = self.alerts.range(first..).take_while(move |(key, _)| key.source == source);
+        let alerts = self.alerts.range(first_key(source)..).take_while(move |(key, _)| key.source == source);
         alerts.filter_map(|(key, alert)| Some((key, alert.standing()?)))
     }
 
     /// Returns the alerts that fire.
     pub fn open(&self) -> impl Iterator<Item = (&AlertKey, Standing)> {
         let all = self.alerts.iter().filter_map(|(key, alert)| Some((key, alert.standing()?)));
-        all.filter(|(_, standing)| standing.ended.is_none())
+        all.filter(|(_, standing)| standing.occurrence.is_open())
     }
 
     /// Makes [`AlertBook::changed_cases`] read the details again of the alerts that have such an event.
@@ -106,7 +127,7 @@ impl AlertBook {
             alert.with_case.retain(|since| alert.history.has_run(*since));
             for spell in alert.history.spells().iter().filter(|spell| spell.last_run() >= earliest) {
                 alert.details = spell.evidence().rev().find_map(|event| read(&event)).map(Arc::new);
-                let Some(case) = spell.case(&key, alert.details.clone()) else { continue };
+                let Some(case) = spell.case(&key, alert.details.clone(), alert.is_unknown) else { continue };
                 let absorbed = spell.later_runs.iter().filter(|since| alert.with_case.remove(since));
                 cases.extend(absorbed.map(|since| superseded(&case, key.incident(*since))));
                 cases.push(case);
@@ -115,6 +136,10 @@ impl AlertBook {
         }
         cases
     }
+}
+
+fn first_key(source: AlertSource) -> AlertKey {
+    AlertKey { source, labels: GroupKey::default(), rule: String::new() }
 }
 
 /// Returns what replaces the case `id` now that `by` includes it. The old one must not keep its aliases, which may

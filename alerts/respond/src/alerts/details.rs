@@ -7,11 +7,13 @@ use crate::limits::{ALERT_PAIRS_MAX, ALERT_TEXT_BYTES_MAX};
 
 /// The label that holds the name of an alert.
 pub const ALERT_NAME: &str = "alertname";
+/// The annotation that says whose data an alert was decided without.
+pub const MISSING_DATA: &str = "missing_data";
 
 const LABELS: &str = "labels.";
 const ANNOTATIONS: &str = "annotations.";
 /// The annotations that describe an incident, in the order in which they are shown.
-const DESCRIBING: [&str; 5] = ["summary", "description", "message", "anomaly", "runbook_url"];
+const DESCRIBING: [&str; 6] = ["summary", "description", "message", "anomaly", MISSING_DATA, "runbook_url"];
 
 /// What an alert is about.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use vigil_lifecycle::{Lifecycle, Occurrence, Relapses};
 use vigil_model::{Episode, EventId, Severity, Timestamp};
 
 use super::{ALERT_NAME, AlertDetails, AlertKey, AlertReport, AlertSource, ReportedState};
@@ -16,10 +17,11 @@ use crate::{Case, Ending};
 /// The state of an alert's latest episode.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Standing {
-    pub since: Timestamp,
+    pub occurrence: Occurrence,
+    /// The time of its latest report.
+    pub last_at: Timestamp,
     /// The latest report that it fires.
     pub last_firing: Option<Firing>,
-    pub ended: Option<Timestamp>,
     /// `None` while its event is not readable on this node.
     pub details: Option<Arc<AlertDetails>>,
 }
@@ -31,6 +33,7 @@ pub struct Firing {
     pub event: EventId,
     pub expires: Option<Timestamp>,
     severity: Severity,
+    relapses: Relapses,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,6 +47,7 @@ struct Resolution {
 struct Reports {
     /// The first and the last ones.
     firings: BTreeSet<Firing>,
+    last_recovery: Option<Timestamp>,
     last_resolution: Option<Resolution>,
 }
 
@@ -73,6 +77,7 @@ impl Reports {
 
     fn merge(&mut self, other: &Reports) {
         other.firings.iter().for_each(|firing| self.add_firing(*firing));
+        self.last_recovery = self.last_recovery.max(other.last_recovery);
         self.last_resolution = self.last_resolution.max(other.last_resolution);
     }
 
@@ -81,7 +86,8 @@ impl Reports {
     }
 
     fn last_at(&self) -> Timestamp {
-        self.last_firing_at().max(self.last_resolution.map_or(Timestamp::MIN, |resolution| resolution.at))
+        let last_clear = self.last_recovery.max(self.last_resolution.map(|resolution| resolution.at));
+        self.last_firing_at().max(last_clear.unwrap_or(Timestamp::MIN))
     }
 
     fn ended(&self) -> Option<Timestamp> {
@@ -95,9 +101,10 @@ impl History {
         let run = self.runs.entry(report.since).or_default();
         let at = report.at;
         match report.state {
-            ReportedState::Firing { event, severity, expires } => {
-                run.add_firing(Firing { at, event, expires, severity });
+            ReportedState::Firing { event, severity, expires, relapses } => {
+                run.add_firing(Firing { at, event, expires, severity, relapses });
             }
+            ReportedState::Recovering => run.last_recovery = run.last_recovery.max(Some(at)),
             ReportedState::Resolved { ended } => {
                 run.last_resolution = run.last_resolution.max(Some(Resolution { at, ended }));
             }
@@ -150,7 +157,18 @@ impl Spell {
 
     pub(super) fn standing(&self, details: Option<Arc<AlertDetails>>) -> Standing {
         let last_firing = self.reports.firings.last().copied();
-        Standing { since: self.since, last_firing, ended: self.reports.ended(), details }
+        Standing { occurrence: self.occurrence(), last_at: self.reports.last_at(), last_firing, details }
+    }
+
+    fn occurrence(&self) -> Occurrence {
+        let reports = &self.reports;
+        let relapses = Relapses {
+            latest: reports.firings.last().and_then(|firing| firing.relapses.latest),
+            // The reports of an earlier release have no count.
+            reopenings: reports.firings.iter().map(|firing| firing.relapses.reopenings).max().unwrap_or(0),
+        };
+        let clear_since = reports.last_recovery.filter(|at| *at > reports.last_firing_at());
+        Occurrence { since: self.since, clear_since, ended: reports.ended(), relapses }
     }
 
     /// Returns the events of its reports, earliest first.
@@ -159,7 +177,7 @@ impl Spell {
     }
 
     /// Returns `None` while only its end is known.
-    pub(super) fn case(&self, key: &AlertKey, details: Option<Arc<AlertDetails>>) -> Option<Case> {
+    pub(super) fn case(&self, key: &AlertKey, details: Option<Arc<AlertDetails>>, is_unknown: bool) -> Option<Case> {
         let last = self.reports.firings.last()?;
         let mut aliases: Vec<_> = self.later_runs.iter().map(|since| key.incident(*since)).collect();
         aliases.sort_unstable();
@@ -188,6 +206,7 @@ impl Spell {
         };
         let case = Case::new(episode, details.labels.clone(), details.description());
         let at_least = self.reports.firings.len() == ALERT_EVIDENCE_MAX;
-        Some(Case { at_least, ending, alert: Some(details), ..case })
+        let lifecycle = Some(Lifecycle { holding_since: None, occurrence: Some(self.occurrence()), is_unknown });
+        Some(Case { at_least, ending, lifecycle, alert: Some(details), ..case })
     }
 }

@@ -1,5 +1,6 @@
-//! The finding in which a node says that an alert fires or has ended.
+//! The finding in which a node says that an alert fires, recovers or has ended.
 
+use vigil_lifecycle::Relapses;
 use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
 use vigil_model::{EventId, GroupKey, IncidentId, NodeId, Record, RecordBuilder, Severity, Timestamp, Value};
 
@@ -8,6 +9,7 @@ use crate::Labels;
 use crate::limits::ALERT_RULE_BYTES_MAX;
 
 const FIRING: &str = "alert.firing";
+const RECOVERING: &str = "alert.recovering";
 const RESOLVED: &str = "alert.resolved";
 
 /// Who decides about an alert.
@@ -47,7 +49,10 @@ pub enum ReportedState {
         severity: Severity,
         /// When it ends unless its sender repeats it.
         expires: Option<Timestamp>,
+        relapses: Relapses,
     },
+    /// Its condition has become clear.
+    Recovering,
     Resolved {
         ended: Timestamp,
     },
@@ -93,7 +98,7 @@ impl AlertReport {
             text("alert.definition", &hash_text(identity));
         }
         match self.state {
-            ReportedState::Firing { event, severity, expires } => {
+            ReportedState::Firing { event, severity, expires, relapses } => {
                 text("event.action", FIRING);
                 text("message", &format!("{} is firing", self.key.rule));
                 text("alert.event", &event.to_string());
@@ -101,6 +106,16 @@ impl AlertReport {
                 if let Some(expires) = expires {
                     text("alert.expires", &expires.to_string());
                 }
+                if let Some(latest) = relapses.latest {
+                    text("alert.relapsed", &latest.to_string());
+                }
+                if relapses.reopenings > 0 {
+                    text("alert.reopenings", &relapses.reopenings.to_string());
+                }
+            }
+            ReportedState::Recovering => {
+                text("event.action", RECOVERING);
+                text("message", &format!("{} is recovering", self.key.rule));
             }
             ReportedState::Resolved { ended } => {
                 text("event.action", RESOLVED);
@@ -121,7 +136,12 @@ impl AlertReport {
                 event: text("alert.event")?.parse().ok().filter(|event: &EventId| event.log.node == author)?,
                 severity: text("alert.severity")?.parse().ok()?,
                 expires: time("alert.expires"),
+                relapses: Relapses {
+                    latest: time("alert.relapsed").map(|latest| latest.min(at)),
+                    reopenings: text("alert.reopenings").and_then(|count| count.parse().ok()).unwrap_or(0),
+                },
             },
+            RECOVERING => ReportedState::Recovering,
             RESOLVED => ReportedState::Resolved { ended: time("alert.ended")?.min(at) },
             _ => return None,
         };

@@ -23,7 +23,11 @@ fn report(since: i64, at: i64, state: ReportedState) -> AlertReport {
 fn firing(since: i64, at: i64) -> AlertReport {
     let log = LogId { node: NODE, epoch: Epoch([0; 16]) };
     let event = EventId { log, seq: at.unsigned_abs() + 1, class: Class::Logs, offset: 0 };
-    report(since, at, ReportedState::Firing { event, severity: Severity::High, expires: None })
+    report(
+        since,
+        at,
+        ReportedState::Firing { event, severity: Severity::High, expires: None, relapses: Default::default() },
+    )
 }
 
 fn resolved(since: i64, at: i64) -> AlertReport {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use vigil_anomaly::Chart;
 use vigil_assets::Affected;
+use vigil_lifecycle::Lifecycle;
 use vigil_model::limits::EPISODE_EVIDENCE_MAX;
 use vigil_model::{Episode, EventId, GroupKey, IncidentId, LogId, NodeId, Severity, Timestamp};
 
@@ -54,11 +55,17 @@ pub enum MemberProblem {
     Plugin,
     /// It is restricted, and has used half or more of its quota of control records.
     Quota,
+    /// It keeps failing to evaluate a rule.
+    RuleFailing,
+    /// It has long lacked the data to decide a rule.
+    RuleUnknown,
+    /// It evaluates rules late.
+    RuleLate,
 }
 
 impl MemberProblem {
     /// All variants.
-    pub const ALL: [MemberProblem; 14] = [
+    pub const ALL: [MemberProblem; 17] = [
         MemberProblem::Offline,
         MemberProblem::Behind,
         MemberProblem::Clock,
@@ -73,12 +80,15 @@ impl MemberProblem {
         MemberProblem::Forwarding,
         MemberProblem::Plugin,
         MemberProblem::Quota,
+        MemberProblem::RuleFailing,
+        MemberProblem::RuleUnknown,
+        MemberProblem::RuleLate,
     ];
 
     /// Whether only the member itself can notice it.
     pub fn is_self_reported(self) -> bool {
-        use MemberProblem::{Backup, Certificate, Damaged, Forwarding, Full, Plugin, RetentionStalled, TooFewCopies};
-        matches!(self, Full | Certificate | Damaged | Backup | RetentionStalled | TooFewCopies | Forwarding | Plugin)
+        use MemberProblem::{Behind, Clock, Copied, Offline, Quota, Removed};
+        !matches!(self, Offline | Behind | Clock | Copied | Removed | Quota)
     }
 
     /// Returns the rule id of its incidents.
@@ -98,6 +108,9 @@ impl MemberProblem {
             MemberProblem::Forwarding => "vigil.member.forwarding",
             MemberProblem::Plugin => "vigil.member.plugin",
             MemberProblem::Quota => "vigil.member.quota",
+            MemberProblem::RuleFailing => "vigil.rule.failing",
+            MemberProblem::RuleUnknown => "vigil.rule.unknown",
+            MemberProblem::RuleLate => "vigil.rule.late",
         }
     }
 
@@ -180,6 +193,22 @@ impl MemberProblem {
                 "It may be compromised. At its quota, its events are refused. `vigil doctor` on a full member says what to do."
                     .to_owned(),
             ),
+            MemberProblem::RuleFailing => (
+                format!("Rules keep failing on {node}"),
+                Severity::High,
+                "They raise no alerts there. `vigil rules health` there gives the reason.".to_owned(),
+            ),
+            MemberProblem::RuleUnknown => (
+                format!("Rules lack data on {node}"),
+                Severity::Medium,
+                "Some of their alerts can neither fire nor resolve. `vigil rules health` there says what is missing."
+                    .to_owned(),
+            ),
+            MemberProblem::RuleLate => (
+                format!("Rules are evaluated late on {node}"),
+                Severity::High,
+                "Their alerts are delayed. `vigil rules health` there names them.".to_owned(),
+            ),
             MemberProblem::RetentionStalled => (
                 format!("Retention on {node} is stalled"),
                 Severity::High,
@@ -217,6 +246,8 @@ pub struct Case {
     /// When a node accepted its latest evidence, if known.
     pub arrived: Option<Timestamp>,
     pub ending: Ending,
+    /// `None` if it is about events that have happened, and not about a condition that can become clear.
+    pub lifecycle: Option<Lifecycle>,
     /// Present if it is an [alert](crate::alerts).
     pub alert: Option<Arc<AlertDetails>>,
     /// Present if a rule has found an anomaly or an outlier.
@@ -252,10 +283,27 @@ impl Case {
     /// What the rule id begins with if the threshold of a workflow has opened the case: `workflow:ID/NAME`.
     pub const WORKFLOW_ORIGIN: &str = "workflow:";
 
+    /// The same for a check: `check:ID/down`.
+    pub const CHECK_ORIGIN: &str = "check:";
+
+    /// Returns the id of the check that has opened it.
+    pub fn check(&self) -> Option<&str> {
+        self.source_after(Case::CHECK_ORIGIN)
+    }
+
+    /// Returns how often its condition has come back soon after it was resolved.
+    pub fn reopenings(&self) -> u32 {
+        self.lifecycle.and_then(|lifecycle| lifecycle.occurrence).map_or(0, |occurrence| occurrence.relapses.reopenings)
+    }
+
     /// Returns the id of the workflow whose threshold has opened it.
     pub fn workflow(&self) -> Option<&str> {
+        self.source_after(Case::WORKFLOW_ORIGIN)
+    }
+
+    fn source_after(&self, origin: &str) -> Option<&str> {
         self.alert.as_ref()?;
-        let (id, _name) = self.episode.rule.strip_prefix(Case::WORKFLOW_ORIGIN)?.split_once('/')?;
+        let (id, _name) = self.episode.rule.strip_prefix(origin)?.split_once('/')?;
         Some(id)
     }
 
@@ -293,10 +341,18 @@ impl Case {
             at_least: false,
             arrived: None,
             ending,
+            lifecycle: None,
             alert: None,
             chart: None,
             sole_site: None,
         }
+    }
+
+    /// Creates a case with exactly these labels, to see what would happen to it.
+    pub fn imagined(labels: Labels, assets: Vec<Affected>) -> Case {
+        let severity = labels.get("severity").and_then(|name| name.parse().ok()).unwrap_or(Severity::Medium);
+        let episode = reported("", "", Timestamp(0), String::new(), severity, (Timestamp(0), super::FIRST_PLACE));
+        Case { labels, assets, ..Case::new(episode, Labels::new(), String::new()) }
     }
 
     /// Returns the time from which its age counts. Old events that arrive today make an incident of today.

@@ -19,8 +19,9 @@
 //! 3. **Notified state.** For an incident and receiver, this is the `notify.sent` that reflects the newest change, not
 //!    the one with the latest clock time. A node that knows less sends nothing.
 //! 4. **Expiry.** An episode is dropped from memory 30 days after its last evidence, an action 30 days after its time,
-//!    and a silence with its ends 366 days after its creation. Beyond 20,000 incidents, 200,000 actions or 10,000
-//!    silences, the oldest are dropped; actions only from the member that has the most. The logs keep everything.
+//!    and a silence with its ends 366 days after its creation. Beyond 20,000 incidents or 200,000 actions, the oldest
+//!    are dropped; actions only from the member that has the most. Beyond 20,000 silences, those that end first are.
+//!    The logs keep everything.
 //!
 //! A new action is timed after all actions known to its author, up to 20 minutes ahead of its clock, so a slow clock
 //! cannot undo a decision.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use vigil_lifecycle::Phase;
 use vigil_model::{EventId, IncidentId, SilenceId, Timestamp};
 
 use super::decided::Decided;
@@ -277,6 +278,7 @@ fn continued(first: &Arc<Case>, cases: &[&Arc<Case>]) -> Arc<Case> {
         case.episode.due = last.episode.due;
         if case.ending == Ending::WhenQuiet {
             case.ending = last.ending;
+            case.lifecycle = last.lifecycle;
         }
     }
     case
@@ -304,6 +306,11 @@ fn state(decided: Decided, is_quiet: bool, cases: &[&Arc<Case>], active: &[(Sile
 }
 
 impl Incident {
+    /// Returns the phase of its alert, unless it is over or has none.
+    pub fn phase(&self) -> Option<Phase> {
+        self.case.lifecycle.filter(|_| !self.state.is_over()).map(|lifecycle| lifecycle.phase())
+    }
+
     /// Returns the evidence, earliest first.
     pub fn evidence(&self) -> &[EventId] {
         &self.case.episode.evidence

@@ -15,6 +15,7 @@ mod explanations;
 mod follow_up;
 mod handovers;
 mod label_waits;
+mod mutes;
 mod next_stage;
 mod outcome;
 mod pacing;
@@ -36,6 +37,7 @@ use vigil_assets::Inventory;
 use vigil_model::{ClusterId, EventId, IncidentId, NodeId, NoticeId, Timestamp, TopicId};
 use vigil_turns::Roster;
 
+pub use self::mutes::{Mute, MuteKind};
 pub use explanations::EXPLAINER;
 pub use handovers::{HandoverNotice, HandoverRecord, Handovers};
 pub use outcome::{Outcome, Shortfall};

@@ -77,8 +77,8 @@ fn each_once<T: Ord>(items: impl Iterator<Item = T>) -> Vec<T> {
     items.collect::<BTreeSet<T>>().into_iter().collect()
 }
 
-/// Labels that identify a host.
-const MACHINES: [&str; 3] = ["host", "host.name", "node"];
+/// Labels that identify a host or a checked target.
+const MACHINES: [&str; 4] = ["host", "host.name", "node", "check"];
 /// Maximum number of hosts listed by name. The rest are counted.
 const MACHINES_NAMED: usize = 10;
 

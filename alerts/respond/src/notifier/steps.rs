@@ -173,7 +173,8 @@ impl Steps {
         let histories: Vec<_> = incident.names.iter().filter_map(|name| self.histories.get(name)).collect();
         // An incident that went quiet has no decision to show for it.
         let ends = histories.iter().filter_map(|history| history.ended);
-        let ended = ends.filter(|ended| *ended < incident.changed).max();
+        // After a quick relapse, the escalation goes on where it was.
+        let ended = ends.filter(|ended| *ended < incident.changed && incident.case.reopenings() == 0).max();
         let restarted = incident.restarted.max(ended).unwrap_or(Position::NEVER);
         let since = incident.woke.map_or(restarted, |woke| woke.max(restarted));
         IncidentSteps { histories, failed: &self.failed, restarted, since }

@@ -206,7 +206,9 @@ impl Survey {
         for (receiver, lead) in leads {
             let last = incidents.last_notified(&incident.names, receiver, now);
             let kind = notification_kind(incident, last, lead.suppression.clone(), detected_until);
+            let corrects_resolution = kind == NotificationKind::First && has_relapsed_since(incident, last);
             let kind = match lead.refine(kind, settings, now) {
+                NotificationKind::Nothing(Suppression::Paged) if corrects_resolution => NotificationKind::First,
                 NotificationKind::Resolved if would_disturb(receiver, incident, settings, now) => {
                     NotificationKind::Nothing(Suppression::QuietHours)
                 }
@@ -304,7 +306,7 @@ fn would_disturb(channel: &str, incident: &Incident, settings: &Settings, now: T
     wants_resolved && person.is_quiet_on(channel, incident.case.episode.severity, now)
 }
 
-fn is_ongoing(incident: &Incident) -> bool {
+pub(super) fn is_ongoing(incident: &Incident) -> bool {
     !incident.state.is_over() && incident.state != State::Historical
 }
 
@@ -319,6 +321,12 @@ pub(super) fn inhibited(inhibitions: &[Inhibition], incidents: &[Incident]) -> V
         }
     }
     inhibited
+}
+
+/// Whether a receiver was told that an incident is over, which has come back since. It must be told that too, although
+/// the acknowledgement and the escalation go on.
+pub(super) fn has_relapsed_since(incident: &Incident, last: Option<LastNotified>) -> bool {
+    incident.case.reopenings() > 0 && last.is_some_and(|last| last.status == Status::Resolved)
 }
 
 fn notification_kind(
@@ -339,7 +347,8 @@ fn notification_kind(
     if incident.state.is_over() && is_known_as_firing {
         return NotificationKind::Resolved;
     }
-    if incident.state != State::Open {
+    let is_acknowledged = matches!(incident.state, State::Acknowledged(_));
+    if incident.state != State::Open && !(is_acknowledged && has_relapsed_since(incident, last)) {
         return NotificationKind::Nothing(Suppression::State);
     }
     if let Some(suppression) = suppression {

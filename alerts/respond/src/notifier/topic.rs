@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{Hash, IncidentId, NoticeId, Timestamp, TopicId};
 
-use super::survey::{NotificationKind, Suppression, Survey};
+use super::survey::{NotificationKind, Suppression, Survey, has_relapsed_since};
 use crate::escalation::PageId;
 use crate::incidents::{Incident, LastNotified};
 use crate::limits::NOTICE_INCIDENTS_MAX;
@@ -197,9 +197,10 @@ impl Topic {
 
     /// Whether new incidents are notified without waiting for the topic's interval.
     fn may_skip_interval(&self, survey: &Survey) -> bool {
-        // A never-notified incident opens a thread at once; a flapping one waits.
-        let is_never_notified = |entry: &Entry| entry.kind == NotificationKind::First && entry.last.is_none();
-        let opens_thread = !self.is_known_to_go_on(survey) && self.entries.iter().any(is_never_notified);
+        // A new incident opens a thread at once, as does a relapse. One that evidence keeps reopening waits.
+        let is_news = |it: &Entry| it.last.is_none() || has_relapsed_since(&survey.incidents[it.incident], it.last);
+        let has_news = self.entries.iter().any(|entry| entry.kind == NotificationKind::First && is_news(entry));
+        let opens_thread = !self.is_known_to_go_on(survey) && has_news;
         opens_thread || self.was_last_notification_full()
     }
 

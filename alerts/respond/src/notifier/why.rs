@@ -2,15 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use vigil_lifecycle::Phase;
 use vigil_model::{IncidentId, NodeId, SilenceId, Timestamp};
 
-use super::Notifier;
 use super::follow_up::Reach;
 use super::next_stage::Replanned;
 use super::steps::When;
 use super::survey::{Escalation, NotificationKind, Suppression, Survey};
 use super::topic::{Entry, Topic};
 use super::withheld::Progress;
+use super::{Mute, Notifier};
 use crate::action::{ActionKind, Decision, NoticeRecord, Recorded};
 use crate::escalation::StepRecord;
 use crate::incidents::{Incident, State, TimelineEntry};
@@ -25,6 +26,10 @@ impl Notifier {
         };
         let incident = &survey.incidents[place];
         let mut sentences = vec![self.state(incident)];
+        sentences.extend(phase(incident).map(str::to_owned));
+        if !incident.state.is_over() {
+            sentences.extend(self.mutes_of(&incident.case, now).iter().map(Mute::sentence));
+        }
         if incident.case.at_least {
             let count = incident.case.episode.count;
             sentences.push(format!("At least {count} events matched: there were more than are retained."));
@@ -250,6 +255,17 @@ impl Notifier {
         }
         let member = self.roster.as_ref().and_then(|view| view.members.get(id));
         member.map_or_else(|| "another node".to_owned(), |member| member.name.clone())
+    }
+}
+
+fn phase(incident: &Incident) -> Option<&'static str> {
+    match incident.phase()? {
+        Phase::Unknown => Some("This node lacks the data to tell whether it goes on, so it stays as it is."),
+        Phase::Recovering => {
+            Some("Its condition is clear, and it is resolved once that has lasted for `keep_firing_for`.")
+        }
+        Phase::Flapping => Some("It is flapping, and is resolved once its condition has been clear for `flap_window`."),
+        Phase::Pending | Phase::Firing | Phase::Resolved => None,
     }
 }
 

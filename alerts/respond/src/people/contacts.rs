@@ -57,6 +57,10 @@ impl Default for Contacts {
 }
 
 impl Contacts {
+    pub(super) fn has_quiet_hours(&self) -> bool {
+        self.quiet_hours.is_some()
+    }
+
     /// Parses contacts, reporting each error and continuing. No error quotes an address.
     pub fn read(node: &Node, faults: &mut Vec<Fault>) -> Contacts {
         let mut options = Options::of(node, "contacts", faults);

@@ -51,6 +51,10 @@ pub struct Page {
 }
 
 impl People {
+    pub(crate) fn with_quiet_hours(&self) -> impl Iterator<Item = &Person> {
+        self.by_id.values().filter(|person| matches!(&person.reach, Reach::Contacts(it) if it.has_quiet_hours()))
+    }
+
     /// Adds a person. Of two with the same name, the first keeps it.
     pub fn insert(&mut self, person: Person) {
         self.add_alias(&person.name, &person.id);

@@ -12,6 +12,7 @@ mod times;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use vigil_lifecycle::Timing;
 use vigil_model::Severity;
 use vigil_model::tree::{Content, Fault, Node};
 use vigil_oncall::Schedule;
@@ -36,6 +37,12 @@ pub struct Settings {
     pub give_up_after: i64,
     /// An incident without new evidence for this long is over.
     pub resolve_after: i64,
+    /// The lifecycle of the alerts that the Alertmanager API receives. Their sender has already waited out `for`.
+    pub received: Timing,
+    /// Whether checks that fail together count as one rule when incidents are grouped; `None` if that is not set.
+    pub group_checks: Option<bool>,
+    /// Whether the node was set up with a release that did not group checks.
+    pub has_earlier_defaults: bool,
     /// Whether this node explains new incidents automatically.
     pub explain: bool,
     /// The receivers that get the explanation of an incident after its notification.
@@ -113,6 +120,9 @@ impl Default for Settings {
             page_within: 15 * MINUTE,
             give_up_after: 4 * HOUR,
             resolve_after: 24 * HOUR,
+            received: Timing::default(),
+            group_checks: None,
+            has_earlier_defaults: false,
             explain: true,
             explain_to: Vec::new(),
             names: BTreeMap::new(),

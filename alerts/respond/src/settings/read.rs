@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use jiff::tz::TimeZone;
+use vigil_lifecycle::Timing;
 use vigil_model::Severity;
-use vigil_model::tree::{Content, Entry, Fault, Node, Options, Place};
+use vigil_model::tree::{Content, Entry, Fault, Node, Options, Place, parse_flag};
 
 use super::times::{parse_days, parse_minute};
 use super::{GroupBy, HOUR, Inhibition, MINUTE, Period, Receiver, Route, Settings, Times};
@@ -36,6 +37,8 @@ pub(super) fn settings(section: &Node, faults: &mut Vec<Fault>) -> Settings {
         page_within: lasting_span(&mut options, "page_within", usual.page_within, &mut raised),
         give_up_after: span(&mut options, "give_up_after", usual.give_up_after),
         resolve_after: lasting_span(&mut options, "resolve_after", usual.resolve_after, &mut raised),
+        received: options.node("received").map(|node| received(node, options.faults())).unwrap_or_default(),
+        group_checks: options.read("group_checks", |text| parse_flag(text).ok_or("expected true or false")),
         explain: options.flag("explain", usual.explain),
         explain_to: options.texts("explain_to").into_iter().map(|(_, name)| name.to_owned()).collect(),
         raised,
@@ -59,6 +62,16 @@ pub(super) fn settings(section: &Node, faults: &mut Vec<Fault>) -> Settings {
     }
     check_fallbacks(&settings, faults);
     settings
+}
+
+fn received(node: &Node, faults: &mut Vec<Fault>) -> Timing {
+    let mut options = Options::of(node, "alerts.received", faults);
+    let timing = Timing::default().overridden(|key| options.duration(key, Timing::MAX));
+    if !timing.pending.is_zero() {
+        options.fault(node.at, "an alert already fires when it is received; set `for` in the sender's rule");
+    }
+    options.finish();
+    timing
 }
 
 fn span(options: &mut Options<'_, '_>, key: &'static str, usual: i64) -> i64 {

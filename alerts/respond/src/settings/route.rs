@@ -155,11 +155,25 @@ impl Settings {
             GroupBy::Labels(names) => {
                 for name in names {
                     add(name);
-                    add(case.grouping_value(name));
+                    if name == "rule"
+                        && case.check().is_some()
+                        && self.group_checks.unwrap_or(!self.has_earlier_defaults)
+                    {
+                        add(&failing_together(case));
+                    } else {
+                        add(case.grouping_value(name));
+                    }
                 }
             }
         }
         let hash = Hash::of("vigil topic v1", text.as_bytes());
         TopicId(std::array::from_fn(|at| hash.0[at]))
     }
+}
+
+/// Returns what checks have in common that began to fail in the same minute. All checks cannot be one group: a new
+/// outage would wait for the group's interval, and join a thread that somebody has acknowledged.
+fn failing_together(case: &Case) -> String {
+    let minute = case.episode.from.millis().div_euclid(super::MINUTE);
+    format!("{} {} {minute}", Case::CHECK_ORIGIN, case.episode.severity)
 }

@@ -166,6 +166,9 @@ fn extent(page: &Page, notice: &NoticeView) -> String {
         Some(until) => format!("{} to {}", time(page, notice.from), time(page, until)),
         None => format!("Since {}", time(page, notice.from)),
     };
+    if let Some(days) = notice.every_days {
+        text += &format!(", {}", crate::recurrence::rhythm(days));
+    }
     if !notice.components.is_empty() {
         text += &format!(" · Affects {}", Escaped(&notice.components.join(", ")));
     }

@@ -39,7 +39,11 @@ fn facts(page: &Page, post: &Post) -> String {
     let mut facts = vec![format!("Status: {}", post.stage.label())];
     if !post.stage.is_final() {
         facts.extend(post.impact.map(|impact| format!("Impact: {}", State::from(impact).label())));
-        facts.extend(post.window.map(|window| format!("When: {} to {}", time(window.from), time(window.to))));
+        facts.extend(
+            post.window_at(post.at).map(|window| format!("When: {} to {}", time(window.from), time(window.to))),
+        );
+        let recurrence = post.recurrence.as_ref().filter(|_| !post.stage.is_final());
+        facts.extend(recurrence.map(|recurrence| format!("Repeats: {}", crate::recurrence::rhythm(recurrence.days))));
     }
     if !post.components.is_empty() {
         facts.push(format!("Affects: {}", post.components.join(", ")));

@@ -59,7 +59,7 @@ fn post(draft: Draft, earlier: &[&Post], now: i64) -> Post {
 }
 
 fn up() -> Measurements {
-    Measurements { is_up: Some(true), observed: vec![period(-10 * DAY, 0)], outages: Vec::new() }
+    Measurements { is_up: Some(true), observed: vec![period(-10 * DAY, 0)], ..Measurements::default() }
 }
 
 fn view_at(now: i64, posts: &[&Post], measurements: &dyn Fn(&str) -> Measurements) -> View {

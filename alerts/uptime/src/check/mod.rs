@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde_json::Value;
+use vigil_lifecycle::Timing;
 use vigil_model::Severity;
 use vigil_model::tree::{Content, Entry, Node, Options, Place};
 
@@ -28,6 +29,8 @@ pub struct Check {
     /// May be empty.
     pub name: String,
     pub task: Task,
+    /// Each site waits out `pending` by itself.
+    pub timing: Timing,
     /// The sites that run it; empty for all that can.
     pub sites: Vec<String>,
     /// How many sites must agree on a failure; a majority if `None`.
@@ -39,13 +42,7 @@ pub struct Check {
 
 #[derive(Clone, Debug)]
 pub enum Task {
-    Probe {
-        probe: Probe,
-        interval: Duration,
-        timeout: Duration,
-        /// For how long a site must see it fail.
-        confirm: Duration,
-    },
+    Probe { probe: Probe, interval: Duration, timeout: Duration },
     Heartbeat(Heartbeat),
 }
 
@@ -97,15 +94,16 @@ impl Check {
         let task = if type_name == "heartbeat" {
             Task::Heartbeat(Heartbeat::read(options)?)
         } else {
-            read_timing(read_probe(type_name, options)?, options)
+            read_pace(read_probe(type_name, options)?, options)
         };
+        let timing = read_timing(&task, options);
         let mut sites: Vec<String> = options.texts("sites").into_iter().map(|(_, site)| site.to_owned()).collect();
         sites.sort_unstable();
         sites.dedup();
         let quorum_max = if sites.is_empty() { 1_000 } else { sites.len() as u64 };
         let quorum = options.number("quorum", 1, quorum_max).and_then(|quorum| u32::try_from(quorum).ok());
         let severity = options.read("severity", str::parse::<Severity>).unwrap_or(Severity::High);
-        Some(Check { name, task, sites, quorum, severity, labels: read_labels(options) })
+        Some(Check { name, task, timing, sites, quorum, severity, labels: read_labels(options) })
     }
 
     /// Returns the key that gives it its type, such as `http`.
@@ -154,12 +152,22 @@ fn read_probe(type_name: &str, options: &mut Options<'_, '_>) -> Option<Probe> {
     })
 }
 
-fn read_timing(probe: Probe, options: &mut Options<'_, '_>) -> Task {
+fn read_pace(probe: Probe, options: &mut Options<'_, '_>) -> Task {
     let usual = Duration::from_secs(if matches!(probe, Probe::Certificate { .. }) { 3_600 } else { 30 });
     let interval = options.read("interval", |text| duration_within(text, INTERVAL_MIN, INTERVAL_MAX)).unwrap_or(usual);
     let timeout = options.read("timeout", |text| duration_within(text, Duration::from_millis(1), TIMEOUT_MAX));
-    let confirm = options.duration("confirm", INTERVAL_MAX).unwrap_or(Duration::from_secs(60));
-    Task::Probe { probe, interval, timeout: timeout.unwrap_or(Duration::from_secs(10)), confirm }
+    Task::Probe { probe, interval, timeout: timeout.unwrap_or(Duration::from_secs(10)) }
+}
+
+fn read_timing(task: &Task, options: &mut Options<'_, '_>) -> Timing {
+    const MINUTE: Duration = Duration::from_secs(60);
+    let mut usual = Timing { pending: Duration::ZERO, keep_firing: MINUTE, flap_window: 5 * MINUTE };
+    if let Task::Probe { interval, .. } = task {
+        // An alias of `for`.
+        usual.pending = options.duration("confirm", Timing::MAX).unwrap_or(MINUTE);
+        usual.keep_firing = (3 * *interval).clamp(MINUTE, 5 * MINUTE);
+    }
+    usual.overridden(|key| options.duration(key, Timing::MAX))
 }
 
 pub(crate) fn duration_within(text: &str, least: Duration, most: Duration) -> Result<Duration, String> {

@@ -11,14 +11,16 @@ use std::collections::BTreeMap;
 use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
 use vigil_model::{NodeId, Timestamp};
 
-pub use self::history::{History, Period};
+pub use self::history::{Agreement, History, Period};
 pub use self::outlook::{Hearing, Outlook, SiteOutlook, SiteState};
 pub use self::votes::Verdict;
 use crate::limits::{CHANGES_MAX, DAY_MS, HISTORY_DAYS, HOLD_MS, SILENT_AFTER_MS};
-use crate::{Calls, Entry, Health, Report, Session, View};
+use crate::{Calls, Entry, Health, Report, Session, Signal, View};
 
 /// Days for which reports are kept. The view at the start of the history was written up to a day before it.
 const KEPT_DAYS: i64 = HISTORY_DAYS + 2;
+/// Longer than the time for which the last report about an alert is not contradicted.
+const FAILURE_STANDS_MS: i64 = 5_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Ledger {
@@ -28,6 +30,10 @@ pub struct Ledger {
     views: BTreeMap<String, BTreeMap<NodeId, Timeline>>,
     /// By check.
     calls: BTreeMap<String, Calls>,
+    /// By check, when its job last called, and which node.
+    called_nodes: BTreeMap<String, (Timestamp, NodeId)>,
+    /// By check, the last call that said that its job has failed.
+    failures: BTreeMap<String, (Timestamp, Signal)>,
 }
 
 /// A session, and how far it is known to have lasted.
@@ -55,8 +61,22 @@ struct Timeline {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Change {
     health: Health,
+    since: Timestamp,
     /// When its session started.
     session: Timestamp,
+}
+
+impl Timeline {
+    /// Returns the first time from `time` on at which the node saw the check down.
+    fn first_down_from(&self, time: Timestamp) -> Option<Timestamp> {
+        let mut changes = self.changes.range(..time).next_back().into_iter().chain(self.changes.range(time..));
+        changes.find(|(_, change)| matches!(change.health, Health::Down { .. })).map(|(at, _)| time.max(*at))
+    }
+}
+
+fn keep_latest<T: Copy + Ord>(by_check: &mut BTreeMap<String, T>, check: &str, new: T) {
+    let known = by_check.entry(check.to_owned()).or_insert(new);
+    *known = new.max(*known);
 }
 
 impl Ledger {
@@ -73,9 +93,18 @@ impl Ledger {
         match entry {
             Entry::Present(session) => self.attend(author, session, at, false),
             Entry::Stopped(session) => self.attend(author, session, at, true),
-            Entry::Call { check, signal, time } => self.calls.entry(check).or_default().add(time, signal),
+            Entry::Call { check, signal, time } => {
+                // Other nodes repeat a call later.
+                if time == at {
+                    keep_latest(&mut self.called_nodes, &check, (time, author));
+                }
+                if let Signal::Failure(_) = signal {
+                    keep_latest(&mut self.failures, &check, (time, signal));
+                }
+                self.calls.entry(check).or_default().add(time, signal);
+            }
             Entry::View { session, check, view } => {
-                let change = Change { health: view.health, session: session.started };
+                let change = Change { health: view.health, since: view.since, session: session.started };
                 self.attend(author, session, at, false);
                 let timeline = self.views.entry(check).or_default().entry(author);
                 let timeline = timeline.or_insert_with(|| Timeline { changes: BTreeMap::new(), latest: view.clone() });
@@ -115,10 +144,23 @@ impl Ledger {
             !timelines.is_empty()
         });
         self.calls.retain(|check, calls| is_active(check) || calls.last().is_some_and(|(time, _)| time >= oldest));
+        self.called_nodes.retain(|check, _| self.calls.contains_key(check));
+        self.failures.retain(|check, _| self.calls.contains_key(check));
     }
 
     pub fn calls(&self, check: &str) -> Calls {
         self.calls.get(check).copied().unwrap_or_default()
+    }
+
+    /// Returns the calls by which a heartbeat is judged. A failure outweighs a later success until a node has recorded
+    /// it for a while, so that it opens an incident however brief it was.
+    pub fn calls_to_judge(&self, check: &str, now: Timestamp) -> Calls {
+        let calls = self.calls(check);
+        let Some(&(failed, signal)) = self.failures.get(check) else { return calls };
+        let timelines = self.views.get(check).into_iter().flat_map(BTreeMap::values);
+        let recorded = timelines.filter_map(|timeline| timeline.first_down_from(failed)).min();
+        let stands_until = recorded.map_or(failed.plus_millis(HOLD_MS), |at| at.plus_millis(FAILURE_STANDS_MS));
+        if now < stands_until { Calls { finished: Some((failed, signal)), ..calls } } else { calls }
     }
 
     /// Returns a node's latest session, and the time of its last report.

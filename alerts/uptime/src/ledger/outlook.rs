@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use vigil_lifecycle::Condition;
 use vigil_model::{NodeId, Timestamp};
 
 use super::votes::{Tally, Vote};
-use super::{Attendance, Ledger, Verdict};
-use crate::limits::HOLD_MS;
-use crate::{Check, Health, View};
+use super::{Agreement, Attendance, Ledger, Verdict};
+use crate::limits::{ALONE_AFTER_MS, HOLD_MS};
+use crate::{Check, Health, Task, View};
 
 /// What a node knows of the members besides their reports.
 #[derive(Clone, Debug)]
@@ -21,10 +22,12 @@ pub struct Hearing {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outlook {
     pub verdict: Verdict,
-    /// If it is down: since when enough sites have seen it fail.
+    /// If it is down or degraded: since when enough sites have seen it fail.
     pub down_since: Option<Timestamp>,
     /// How many sites must agree on a failure.
     pub quorum: u32,
+    /// How its history counts the times in which fewer were heard.
+    pub agreement: Agreement,
     pub sites: Vec<SiteOutlook>,
 }
 
@@ -42,6 +45,8 @@ pub enum SiteState {
     Up,
     /// It fails, and this site or others have yet to confirm that.
     Failing,
+    /// Many of its probes fail.
+    Degraded,
     Down,
     /// It fails, but too few other sites agree or can be heard.
     Unreachable,
@@ -53,6 +58,20 @@ pub enum SiteState {
 }
 
 impl Outlook {
+    /// Returns the condition of the check's alert. While that is open, a failure that is not confirmed delays its
+    /// end. It does not restart the recovery, or a lost probe now and then would keep it open for ever.
+    pub fn condition(&self, is_open: bool) -> Condition {
+        let count = |states: &[SiteState]| self.sites.iter().filter(|site| states.contains(&site.state)).count();
+        let failing = count(&[SiteState::Failing, SiteState::Degraded, SiteState::Unreachable]);
+        let fails_again = is_open && (failing >= self.quorum as usize || count(&[SiteState::Up]) == 0);
+        match self.verdict {
+            Verdict::Down | Verdict::Degraded => Condition::Holds,
+            Verdict::Up if fails_again => Condition::Unknown,
+            Verdict::Up => Condition::Clear,
+            Verdict::Unknown => Condition::Unknown,
+        }
+    }
+
     /// Returns the number of sites that can run the check, whether they are heard or not.
     pub fn voters(&self) -> u32 {
         self.sites.iter().map(|site| u32::from(site.state != SiteState::Unable)).sum()
@@ -78,7 +97,11 @@ impl Ledger {
             .filter(|(_, latest)| check.runs_at(&latest.session.site, latest.session.probes))
             .map(|(node, latest)| self.witness(id, node, latest, hearing))
             .collect();
-        let tally = Tally::of(witnesses.iter().map(|witness| (witness.site, witness.vote)));
+        let mut tally = Tally::of(witnesses.iter().map(|witness| (witness.site, witness.vote)));
+        let awaits_nobody = witnesses.iter().all(|witness| !witness.is_awaited(hearing.now));
+        if check.quorum.is_none() && awaits_nobody && !self.may_miss_calls(id, check, hearing) {
+            tally.waive_quorum();
+        }
 
         let mut by_site: BTreeMap<&str, SiteOutlook> = BTreeMap::new();
         for witness in &witnesses {
@@ -97,11 +120,22 @@ impl Ledger {
         }
         let sites: Vec<SiteOutlook> = by_site.into_values().collect();
 
-        let mut onsets: Vec<_> = sites.iter().filter(|it| it.state == SiteState::Down).map(|it| it.since).collect();
+        let confirmed = sites.iter().filter(|it| matches!(it.state, SiteState::Down | SiteState::Degraded));
+        let mut onsets: Vec<_> = confirmed.map(|it| it.since).collect();
         onsets.sort_unstable();
         let down_since = onsets.get(tally.quorum() as usize - 1).copied().flatten();
-        let outlook = Outlook { verdict: tally.verdict(), down_since, quorum: 0, sites };
+        let outlook =
+            Outlook { verdict: tally.verdict(), down_since, quorum: 0, agreement: Agreement::of(check), sites };
         Outlook { quorum: check.quorum.unwrap_or(outlook.voters() / 2 + 1), ..outlook }
+    }
+
+    /// Whether a job may be calling a node that is not heard.
+    fn may_miss_calls(&self, id: &str, check: &Check, hearing: &Hearing) -> bool {
+        let is_heard = |node| {
+            let latest = self.sessions.get(node).and_then(|sessions| sessions.values().next_back());
+            latest.is_some_and(|latest| latest.is_recent(hearing.now)) && !hearing.lost.contains(node)
+        };
+        matches!(check.task, Task::Heartbeat(_)) && !self.called_nodes.get(id).is_some_and(|(_, node)| is_heard(node))
     }
 
     fn witness<'a>(&'a self, id: &str, node: &NodeId, latest: &'a Attendance, hearing: &Hearing) -> Witness<'a> {
@@ -124,6 +158,11 @@ impl Ledger {
 }
 
 impl Witness<'_> {
+    /// Whether it may be about to vote: it has no result yet, or may only be restarting.
+    fn is_awaited(&self, now: Timestamp) -> bool {
+        if self.is_heard { self.view.is_none() } else { now < self.last.plus_millis(ALONE_AFTER_MS) }
+    }
+
     fn shown(&self, tally: &Tally) -> SiteOutlook {
         let site = self.site.to_owned();
         let state = match self.view.map(|view| view.health) {
@@ -134,11 +173,19 @@ impl Witness<'_> {
             None | Some(Health::Off) => SiteState::Pending,
             Some(Health::Up) => SiteState::Up,
             Some(Health::Suspect { .. }) => SiteState::Failing,
-            Some(Health::Down { .. }) if tally.verdict() == Verdict::Down => SiteState::Down,
+            Some(Health::Degraded { .. }) => SiteState::Degraded,
+            Some(Health::Down { .. }) if matches!(tally.verdict(), Verdict::Down | Verdict::Degraded) => {
+                SiteState::Down
+            }
             Some(Health::Down { .. }) if tally.may_agree() => SiteState::Failing,
             Some(Health::Down { .. }) => SiteState::Unreachable,
         };
-        let reason = self.view.map(|view| view.reason.clone()).unwrap_or_default();
+        let reason = match self.view {
+            Some(View { health: Health::Degraded { percent, .. }, reason, .. }) => {
+                format!("{percent} % of the probes fail: {reason}")
+            }
+            view => view.map(|view| view.reason.clone()).unwrap_or_default(),
+        };
         SiteOutlook { site, state, since: self.view.map(|view| view.since), reason }
     }
 }

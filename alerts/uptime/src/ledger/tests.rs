@@ -41,9 +41,13 @@ fn ledger_of(views: &[(u8, i64, Health)]) -> Ledger {
 }
 
 fn outlook(ledger: &Ledger, now: i64, lost: &[u8]) -> Outlook {
+    outlook_of(&json!({"tcp": "shop:1"}), ledger, now, lost)
+}
+
+fn outlook_of(check: &serde_json::Value, ledger: &Ledger, now: i64, lost: &[u8]) -> Outlook {
     let nodes = |numbers: &[u8]| numbers.iter().map(|node| NodeId([*node; 32])).collect();
     let hearing = Hearing { now: second(now), members: nodes(&[1, 2, 3, 11]), lost: nodes(lost) };
-    ledger.outlook("shop", &Check::from_json(&json!({"tcp": "shop:1"})).unwrap(), &hearing)
+    ledger.outlook("shop", &Check::from_json(check).unwrap(), &hearing)
 }
 
 fn states(ledger: &Ledger, now: i64, lost: &[u8]) -> (Verdict, Vec<SiteState>) {
@@ -97,11 +101,20 @@ fn an_outage_counts_from_its_first_failure_and_silence_is_not_observed() {
     let mut ledger = ledger_of(&[blip, outage].concat());
     add(&mut ledger, 1, 110, Entry::Present(session(1, 0)));
     let period = |from, to| Period { from: second(from), to: second(to) };
-    assert_eq!(ledger.history("shop", second(120)).observed, [period(10, 120)]);
-    let history = ledger.history("shop", second(1_000));
-    assert_eq!(history, History { outages: vec![period(40, 60)], observed: vec![period(10, 110)] });
+    assert_eq!(ledger.history("shop", Agreement::Quorum, second(120)).observed, [period(10, 120)]);
+    let history = ledger.history("shop", Agreement::Quorum, second(1_000));
+    assert_eq!(history, History { outages: vec![period(40, 60)], degraded: vec![], observed: vec![period(10, 110)] });
     assert_eq!(history.availability(period(0, 1_000)), Some(0.8));
     assert_eq!(history.availability(period(200, 300)), None);
+}
+
+#[test]
+fn a_lone_site_makes_an_outage_only_after_a_wait_and_without_a_fixed_quorum() {
+    let mut ledger = ledger_of(&[(1, 10, DOWN)]);
+    assert_eq!(ledger.history("shop", Agreement::HeardSites, second(20)).outages, []);
+    add(&mut ledger, 1, 110, Entry::Present(session(1, 0)));
+    let outages = |agreement| ledger.history("shop", agreement, second(120)).outages.len();
+    assert_eq!([Agreement::HeardSites, Agreement::Quorum].map(outages), [1, 0]);
 }
 
 proptest! {
@@ -119,9 +132,9 @@ proptest! {
         let shuffled: Vec<_> = order.iter().chain(&order).filter_map(|index| views.get(*index).copied()).collect();
         prop_assert_eq!(&ledger, &ledger_of(&shuffled));
 
-        let history = ledger.history("shop", second(now + 1));
+        let history = ledger.history("shop", Agreement::Quorum, second(now + 1));
         let lasts = |periods: &[Period]| periods.last().is_some_and(|period| period.to == second(now + 1));
-        let verdict = outlook(&ledger, now + 1, &[]).verdict;
+        let verdict = outlook_of(&json!({"tcp": "shop:1", "quorum": 2}), &ledger, now + 1, &[]).verdict;
         prop_assert_eq!(lasts(&history.outages), verdict == Verdict::Down);
         prop_assert_eq!(lasts(&history.observed), verdict != Verdict::Unknown);
     }

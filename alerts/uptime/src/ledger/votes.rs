@@ -7,6 +7,8 @@ use crate::Health;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     Up,
+    /// Enough sites see it fail, some of them only now and then.
+    Degraded,
     /// Enough sites have confirmed a failure.
     Down,
     /// No site sees it up, and too few see it down.
@@ -21,6 +23,10 @@ pub(super) enum Vote {
     Faltering,
     /// It has not been up, and its failure is not confirmed yet.
     Failing,
+    Degraded {
+        quorum: u32,
+        percent: u8,
+    },
     Down {
         quorum: u32,
     },
@@ -38,6 +44,7 @@ impl Vote {
             Health::Up => Vote::Up,
             Health::Suspect { was_up: true } => Vote::Faltering,
             Health::Suspect { was_up: false } => Vote::Failing,
+            Health::Degraded { quorum, percent } => Vote::Degraded { quorum, percent },
             Health::Down { quorum } => Vote::Down { quorum },
             Health::Unable | Health::Off => Vote::Abstains,
         }
@@ -45,7 +52,10 @@ impl Vote {
 
     /// Returns the vote of a node that has just fallen silent.
     pub(super) fn held(health: Health) -> Vote {
-        if let Health::Down { quorum } = health { Vote::Held { quorum } } else { Vote::Abstains }
+        match health {
+            Health::Down { quorum } | Health::Degraded { quorum, .. } => Vote::Held { quorum },
+            _ => Vote::Abstains,
+        }
     }
 }
 
@@ -55,6 +65,9 @@ pub(super) struct Tally {
     has_up: bool,
     unconfirmed: u32,
     down: u32,
+    degraded: u32,
+    /// The sum over the degraded sites.
+    failed_percent: u32,
     held: u32,
     /// The highest that a failing site demands.
     quorum: u32,
@@ -73,17 +86,43 @@ impl Tally {
             tally.unconfirmed += u32::from(matches!(vote, Vote::Faltering | Vote::Failing));
             tally.down += u32::from(matches!(vote, Vote::Down { .. }));
             tally.held += u32::from(matches!(vote, Vote::Held { .. }));
-            if let Vote::Down { quorum } | Vote::Held { quorum } = vote {
+            if let Vote::Degraded { percent, .. } = vote {
+                tally.degraded += 1;
+                tally.failed_percent += u32::from(percent);
+            }
+            if let Vote::Down { quorum } | Vote::Held { quorum } | Vote::Degraded { quorum, .. } = vote {
                 tally.quorum = tally.quorum.max(quorum);
             }
         }
         tally
     }
 
+    /// Lets the sites that are heard decide alone, if all of them have confirmed a failure.
+    pub(super) fn waive_quorum(&mut self) {
+        if self.is_unanimous() {
+            self.quorum = self.quorum.min(self.confirmed());
+        }
+    }
+
+    pub(super) fn is_unanimous(&self) -> bool {
+        !self.has_up && self.unconfirmed == 0 && self.confirmed() > 0
+    }
+
+    fn confirmed(&self) -> u32 {
+        self.down + self.degraded
+    }
+
+    /// Returns the share of the probes that fail at the sites that have confirmed a failure.
+    pub(super) fn failed_percent(&self) -> u8 {
+        ((self.failed_percent + 100 * self.down) / self.confirmed().max(1)) as u8
+    }
+
     pub(super) fn verdict(&self) -> Verdict {
         if self.down >= self.quorum {
             Verdict::Down
-        } else if self.has_up && self.down + self.held < self.quorum {
+        } else if self.confirmed() >= self.quorum {
+            Verdict::Degraded
+        } else if self.has_up && self.confirmed() + self.held < self.quorum {
             Verdict::Up
         } else {
             Verdict::Unknown
@@ -92,7 +131,7 @@ impl Tally {
 
     /// Whether the check is down once the sites that fail have all confirmed it.
     pub(super) fn may_agree(&self) -> bool {
-        self.down + self.unconfirmed >= self.quorum
+        self.confirmed() + self.unconfirmed >= self.quorum
     }
 
     pub(super) fn quorum(&self) -> u32 {

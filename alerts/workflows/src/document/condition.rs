@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use vigil_model::Timestamp;
 use vigil_model::tree::{Fault, Node, Options};
+use vigil_promql::{Absence, Distortion};
 use vigil_query::Matcher;
 
 use super::{choice, millis, required, spelled_out};
@@ -106,6 +107,22 @@ impl Threshold {
             Operator::Below => value < self.limit,
             Operator::AtMost => value <= self.limit,
         }
+    }
+
+    /// Whether high values cross it.
+    pub fn is_upper(&self) -> bool {
+        matches!(self.operator, Operator::Above | Operator::AtLeast)
+    }
+
+    /// Whether the absence of other members' data, which has lasted for so long, can be why the threshold is crossed. A
+    /// saved search is taken to count.
+    pub fn may_be_misled(&self, is_search: bool, lasted_ms: i64) -> bool {
+        if is_search {
+            return !self.is_upper();
+        }
+        let absence = Absence { lasted_ms, of_selector: &|_| Some(Distortion::INCOMPLETE) };
+        let comparison = format!("{} {} 0", self.promql(), if self.is_upper() { '>' } else { '<' });
+        vigil_promql::Query::parse(&comparison).ok().and_then(|query| absence.trusted_part(&query)).is_none()
     }
 
     /// Returns the query for its number, if `metric` is no saved search.

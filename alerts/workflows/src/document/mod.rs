@@ -10,6 +10,7 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use vigil_lifecycle::Timing;
 use vigil_model::Severity;
 use vigil_model::tree::{Content, Entry, Fault, Node, Options, Place};
 use vigil_model::units::duration_text;
@@ -38,6 +39,8 @@ pub struct Workflow {
     pub trigger: Trigger,
     /// Of the incidents that its thresholds open.
     pub severity: Severity,
+    /// Of those too.
+    pub timing: Timing,
     tests: Vec<Test>,
     pub thresholds: Vec<Threshold>,
     pub steps: Vec<Step>,
@@ -185,6 +188,11 @@ fn read(source: &str, parsed: &Parsed, faults: &mut Vec<Fault>) -> Option<Workfl
     let has_only_thresholds = tests.is_empty() && !thresholds.is_empty();
     let usual = if has_only_thresholds { Trigger::Thresholds } else { Trigger::Incident(IncidentEvent::Opened) };
     let trigger = read_trigger(&mut options).unwrap_or(usual);
+    let timing = Timing::default().overridden(|key| options.duration(key, Timing::MAX));
+    if timing != Timing::default() && !matches!(trigger, Trigger::Thresholds) {
+        let message = "only a policy whose thresholds open incidents has `for`, `keep_firing_for` or `flap_window`";
+        options.fault(options.at(), message);
+    }
     let steps = read_steps(&mut options, &parsed.quoted);
     if matches!(trigger, Trigger::Schedule(_)) {
         for step in steps.iter().filter(|step| step.needs_incident()) {
@@ -194,7 +202,7 @@ fn read(source: &str, parsed: &Parsed, faults: &mut Vec<Fault>) -> Option<Workfl
     options.finish();
     let source = source.to_owned();
     let priority = priority.unwrap_or_default();
-    Some(Workflow { source, name: name?, priority, is_exclusive, trigger, severity, tests, thresholds, steps })
+    Some(Workflow { source, name: name?, priority, is_exclusive, trigger, severity, timing, tests, thresholds, steps })
 }
 
 fn read_trigger(options: &mut Options<'_, '_>) -> Option<Trigger> {

@@ -65,6 +65,9 @@ impl Situation<'_> {
     }
 }
 
+/// Relapses of an incident among which a run that goes on is looked for.
+const REOPENINGS_SEARCHED_MAX: u32 = 16;
+
 /// An effect for the shell to perform.
 #[derive(Debug)]
 pub enum Effect {
@@ -173,7 +176,7 @@ impl Engine {
 
     fn start_for_incident(&mut self, sighting: &Sighting, runs: &Runs, situation: &Situation<'_>) {
         for active in situation.catalog.applying_to(sighting, situation.crossed) {
-            let has_run = |it: &Active| sighting.names.iter().any(|name| runs.has_started(&self.run_id(&it.id, name)));
+            let has_run = |it: &Active| self.has_run_for(it, sighting, runs);
             // An exclusive policy keeps its incident, even if its conditions no longer hold.
             if has_run(active) || situation.catalog.active().iter().any(|it| it.excludes(active) && has_run(it)) {
                 continue;
@@ -183,9 +186,24 @@ impl Engine {
             let may_lack_labels =
                 subject.labels.len() <= OWN_LABELS.len() && subject.origin.is_some_and(|origin| origin != self.me);
             let readiness = if may_lack_labels { Readiness::Lacking } else { Readiness::Ready };
-            let run = self.run_id(&active.id, &sighting.id);
+            let run = self.incident_run_id(active, &sighting.id, sighting.reopenings);
             self.start(active, run, Some(sighting.id), subject, readiness, situation);
         }
+    }
+
+    fn incident_run_id(&self, active: &Active, incident: &IncidentId, reopenings: u32) -> String {
+        match reopenings {
+            0 => self.run_id(&active.id, incident),
+            _ => self.run_id(&active.id, &format_args!("{incident} {reopenings}")),
+        }
+    }
+
+    /// A run goes on through a relapse, unless it has acted on the resolution. People would then believe that all is well.
+    fn has_run_for(&self, active: &Active, sighting: &Sighting, runs: &Runs) -> bool {
+        let ids = |reopenings| sighting.names.iter().map(move |name| self.incident_run_id(active, name, reopenings));
+        let mut earlier = (0..sighting.reopenings.min(REOPENINGS_SEARCHED_MAX)).flat_map(ids);
+        ids(sighting.reopenings).any(|id| runs.has_started(&id))
+            || earlier.any(|id| runs.get(&id).is_some_and(|run| !run.has_acted_on_resolution()))
     }
 
     fn start_on_schedule(&mut self, active: &Active, runs: &Runs, situation: &Situation<'_>) {

@@ -8,8 +8,8 @@ use vigil_model::{IncidentId, NodeId, Timestamp};
 
 use super::{Change, Detail, Ending, Phase, Report, RunRecord, Slot, StepResult};
 use crate::document::OnFailure;
-use crate::steps::{Ask, Task};
-use crate::{Subject, Workflow};
+use crate::steps::{Ask, Task, Wait};
+use crate::{Attention, IncidentEvent, Subject, Trigger, Workflow};
 
 /// A record of a run, without its content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -84,6 +84,18 @@ impl Run {
     /// Returns the earliest record of a change.
     pub fn first(&self, change: Change) -> Option<(&Entry, Option<&Detail>)> {
         self.entries_from(change).next().filter(|(entry, _)| entry.change == change)
+    }
+
+    /// Whether it has done something because its incident was resolved.
+    pub(crate) fn has_acted_on_resolution(&self) -> bool {
+        let Some(workflow) = &self.workflow else { return true };
+        let has_waited = |step| self.standing(self.performed(step)).is_some_and(|it| it.result.is_final());
+        let has_acted = |step: usize| {
+            let waits = matches!(workflow.steps[step].task, Task::Wait(Wait::Until(Attention::Resolved)));
+            waits && has_waited(step) || self.claims(Slot { step, phase: Phase::Resolve }).next().is_some()
+        };
+        matches!(workflow.trigger, Trigger::Incident(IncidentEvent::Resolved))
+            || (0..workflow.steps.len()).any(has_acted)
     }
 
     pub fn started(&self) -> Timestamp {

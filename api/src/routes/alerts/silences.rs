@@ -6,7 +6,7 @@ use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use schemars::JsonSchema;
 use serde::Serialize;
-use vigil_backend::{Credentials, SilenceRequest, SilenceStatus};
+use vigil_backend::{Credentials, MuteStatus, SilenceRequest, SilenceStatus};
 
 use super::{open, person};
 use crate::app::App;
@@ -62,6 +62,8 @@ pub(super) fn routes(api: &mut Routes) {
 #[derive(Serialize, JsonSchema)]
 pub(crate) struct Silences {
     silences: Vec<SilenceStatus>,
+    /// What else holds notifications back.
+    mutes: Vec<MuteStatus>,
 }
 
 /// `GET /v1/silences`
@@ -71,7 +73,8 @@ async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response,
     let tests = params.take_all("label");
     params.finish(&["label"])?;
     let silences = alerts.silences(tests).await.map_err(Failure::Cluster)?;
-    Ok(accounts::with_names(&app, &Silences { silences }))
+    let mutes = alerts.mutes().await.map_err(Failure::Cluster)?;
+    Ok(accounts::with_names(&app, &Silences { silences, mutes }))
 }
 
 /// `POST /v1/silences`

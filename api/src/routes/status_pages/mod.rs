@@ -94,6 +94,7 @@ async fn update(State(app): State<Arc<App>>, Path(page): Path<String>, request: 
         let time = text.map(|text| read_time(&text, now)).transpose();
         time.map_err(|error| Failure::Request(format!("`{name}`: {error}")))
     };
+    let every = wanted.every.as_deref().map(vigil_model::units::parse_duration).transpose();
     let draft = Draft {
         notice: wanted.notice,
         title: wanted.title,
@@ -103,6 +104,7 @@ async fn update(State(app): State<Arc<App>>, Path(page): Path<String>, request: 
         impact: wanted.impact,
         from: time("from", wanted.from)?,
         until: time("until", wanted.until)?,
+        every: every.map_err(|error| Failure::Request(format!("`every`: {error}")))?,
         is_quiet: wanted.quiet,
     };
     let posted = pages.post(page, draft).await.map_err(Failure::Cluster);

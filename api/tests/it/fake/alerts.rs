@@ -163,6 +163,10 @@ impl AlertBackend for Alerts {
         ready(self.decided(&id, order))
     }
 
+    fn mutes(&self) -> Boxed<'static, Result<Vec<vigil_backend::MuteStatus>, ClusterFailure>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
     fn silences(&self, tests: Vec<String>) -> Boxed<'static, Result<Vec<SilenceStatus>, ClusterFailure>> {
         let mut silences = self.silences.lock().expect("no test panics with the lock").clone();
         silences.retain(|silence| tests.iter().all(|test| silence.tests.contains(test)));

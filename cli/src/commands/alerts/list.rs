@@ -6,7 +6,7 @@ use vigil_backend::IncidentStatus;
 use vigil_client::{Client, Exit, Failure, read_json, read_list};
 use vigil_model::{Severity, Timestamp};
 
-use super::{about, front, severity_paint, state_paint};
+use super::{about, front, phase_note, severity_paint, state_paint};
 use crate::Context;
 use crate::commands::assets;
 use crate::output::table::{Cell, Table};
@@ -115,7 +115,8 @@ pub(super) fn table(incidents: &[IncidentStatus], now: Timestamp) -> Table {
         let mut cells = vec![
             Cell::text(front(&incident.id)),
             Cell::text(short(incident.severity.as_str())).paint(severity_paint(&incident.severity)),
-            Cell::text(short(incident.state.as_str())).paint(state_paint(&incident.state)),
+            Cell::text(&format!("{}{}", short(incident.state.as_str()), phase_note(incident)))
+                .paint(state_paint(&incident.state)),
             Cell::text(&relative_time::age(&incident.to, now).unwrap_or_else(|| "-".to_owned())),
             Cell::text(who.map_or("-", String::as_str)),
             Cell::text(&incident.title),

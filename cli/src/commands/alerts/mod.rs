@@ -10,7 +10,7 @@ mod tests;
 mod watch;
 
 use clap::{Args, Subcommand};
-use vigil_backend::{DecisionKind, IncidentState, IncidentStatus, SeverityName};
+use vigil_backend::{AlertPhase, DecisionKind, IncidentState, IncidentStatus, SeverityName};
 use vigil_client::{Exit, Failure};
 use vigil_respond::OWN_LABELS;
 
@@ -135,4 +135,10 @@ pub(super) fn is_uuid(id: &str) -> bool {
 pub(super) fn me() -> Option<String> {
     let named = |variable| std::env::var(variable).ok().filter(|name| !name.trim().is_empty());
     ["USER", "LOGNAME", "USERNAME"].into_iter().find_map(named)
+}
+
+/// Returns what follows the state of an incident whose alert does not simply fire.
+fn phase_note(incident: &IncidentStatus) -> String {
+    let notable = incident.phase.as_ref().filter(|phase| !matches!(phase, AlertPhase::Firing | AlertPhase::Resolved));
+    notable.map(|phase| format!(", {phase}")).unwrap_or_default()
 }

@@ -8,7 +8,7 @@ use vigil_client::{Exit, Failure, read_json, segment};
 use vigil_model::Timestamp;
 use vigil_model::units::count_text;
 
-use super::{about, is_uuid, severity_paint, state_paint};
+use super::{about, is_uuid, phase_note, severity_paint, state_paint};
 use crate::Context;
 use crate::commands::assets;
 use crate::commands::documents::{print_text, report};
@@ -95,7 +95,7 @@ fn facts(incident: &IncidentStatus, now: Timestamp) -> Table {
     let ago = |time: &str| relative_time::age(time, now).map_or_else(|| time.to_owned(), |age| format!("{age} ago"));
     let until = incident.until.as_ref().map_or_else(String::new, |until| format!(" until {until}"));
     fact("severity", incident.severity.as_str(), severity_paint(&incident.severity));
-    fact("state", &format!("{}{until}", incident.state), state_paint(&incident.state));
+    fact("state", &format!("{}{until}{}", incident.state, phase_note(incident)), state_paint(&incident.state));
     fact("assigned to", incident.assigned.as_deref().unwrap_or_default(), Paint::Plain);
     fact("taken by", &incident.taken_by.join(", "), Paint::Plain);
     fact("about", &about(incident), Paint::Cyan);

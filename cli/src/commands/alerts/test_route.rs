@@ -1,5 +1,7 @@
 //! `vigil alerts test-route`: shows who would be notified, and optionally sends a test notification.
 
+use std::collections::BTreeSet;
+
 use clap::Args;
 use vigil_backend::{DeliveryStatus, DestinationStatus};
 use vigil_client::{Exit, Failure, read_list};
@@ -7,7 +9,7 @@ use vigil_client::{Exit, Failure, read_list};
 use crate::Context;
 use crate::args::template;
 use crate::output::table::{Cell, Table};
-use crate::output::{Paint, print_json};
+use crate::output::{Paint, one_line, print_json};
 
 /// Arguments of `vigil alerts test-route`.
 #[derive(Debug, Args)]
@@ -43,6 +45,10 @@ pub(super) fn run(context: &Context, args: &RouteArgs) -> Result<Exit, Failure> 
         print_json(&bytes)?;
     } else {
         table(&destinations).print(&context.style)?;
+        let mutes = destinations.iter().flat_map(|destination| &destination.mutes);
+        let lines =
+            mutes.map(|it| format!("muted by {} ({}): {}", it.kind.as_str().replace('_', " "), it.name, it.covers));
+        BTreeSet::from_iter(lines).iter().for_each(|line| context.style.note(&one_line(line)));
     }
     Ok(if would_notify { Exit::Ok } else { Exit::No })
 }

@@ -9,7 +9,7 @@ use vigil_model::units::span_round;
 use super::Finding;
 
 /// The name of the check for each built-in rule.
-const CHECKS: [(&str, &str); 10] = [
+const CHECKS: [(&str, &str); 13] = [
     ("vigil.member.certificate", "certificate"),
     ("vigil.member.damaged", "store"),
     ("vigil.member.backup", "backup"),
@@ -20,6 +20,9 @@ const CHECKS: [(&str, &str); 10] = [
     ("vigil.member.quota", "quota"),
     ("vigil.member.worker", "workers"),
     ("vigil.receiver.refused", "receivers"),
+    ("vigil.rule.failing", "rules"),
+    ("vigil.rule.unknown", "rules"),
+    ("vigil.rule.late", "rules"),
 ];
 
 /// Returns a finding for each problem, and for the certificates and the schedule if they have none.

@@ -1,21 +1,24 @@
-//! `vigil rules coverage`: reports which enabled rules cannot fire on the stored events, and why.
+//! `vigil rules coverage`: reports which enabled rules cannot fire on the stored data, and why.
 //!
 //! It only runs queries, so it covers the events of all nodes, including those from before a rule was enabled.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use clap::Args;
 use serde::Serialize;
 use vigil_backend::{RuleList, RuleState};
-use vigil_client::{Client, Exit, Failure, read_json};
+use vigil_client::{Client, Exit, Failure, read_json, read_list};
 use vigil_detect::{
-    Correlate, Figure, LogSource, Rule, RuleKind, RuleReader, RuleSet, Scratch, View, Window, WindowTest, as_query,
-    can_match, candidates, field_names, is_recognised,
+    Correlate, Figure, LogSource, Rule, RuleKind, RuleSet, Scratch, View, Window, WindowTest, as_query, can_match,
+    candidates, field_names, is_recognised,
 };
+use vigil_metrics::rules::Group;
 use vigil_model::Record;
 use vigil_model::units::count_text;
 use vigil_query::{FieldTest, Fields, Filter};
 use vigil_runtime::forwarded::{self, whole_source};
+use vigil_runtime::{ReadRules, read_rules};
 
 use super::{load, stored_events};
 use crate::Context;
@@ -43,6 +46,7 @@ enum Cause {
     Broken,
     NoEvents,
     MissingFields,
+    MissingMetric,
     SilentRules,
     /// The only cause that still lets a rule fire.
     SomeFields,
@@ -120,8 +124,8 @@ impl<'r> FileCoverage<'r> {
 /// Exits with 1 when a rule cannot fire.
 pub(super) fn run(context: &Context, args: &CoverageArgs) -> Result<Exit, Failure> {
     let client = context.client()?;
-    let (rules, mut gaps) = enabled(&client)?;
-    let total = rules.len() + gaps.len();
+    let (ReadRules { rules, groups, .. }, mut gaps) = enabled(&client)?;
+    let total = rules.len() + groups.iter().map(|group| group.rules.len()).sum::<usize>() + gaps.len();
     let mut by_source: BTreeMap<&LogSource, Vec<&Rule>> = BTreeMap::new();
     for (rule, (source, _)) in rules.iter().filter_map(|rule| Some((rule, rule.source_and_filter()?))) {
         by_source.entry(source).or_default().push(rule);
@@ -139,6 +143,10 @@ pub(super) fn run(context: &Context, args: &CoverageArgs) -> Result<Exit, Failur
         gaps.extend(rules.iter().filter_map(|rule| gap_of(rule, delivered)));
     }
     add_correlations(&rules, &mut gaps);
+    match metric_gaps(&client, &groups) {
+        Ok(of_metrics) => gaps.extend(of_metrics),
+        Err(failure) => context.style.note(&format!("metric rules are not checked: {}", failure.message)),
+    }
     let silent = gaps.iter().filter(|gap| gap.cause != Cause::SomeFields).count();
     let partly = gaps.len() - silent;
     gaps.retain(|gap| args.all || gap.cause != Cause::SomeFields);
@@ -163,14 +171,14 @@ pub(super) fn run(context: &Context, args: &CoverageArgs) -> Result<Exit, Failur
 }
 
 /// Returns the active rules, and the enabled ones that cannot be parsed.
-fn enabled(client: &Client) -> Result<(Vec<Rule>, Vec<Gap>), Failure> {
+fn enabled(client: &Client) -> Result<(ReadRules, Vec<Gap>), Failure> {
     let list: RuleList = read_json(&client.fetch("/v1/rules", &[])?)?;
-    let mut reader = RuleReader::default();
+    let mut texts = Vec::new();
     let mut broken = Vec::new();
     for status in list.rules {
         let Some(active) = &status.active_version else { continue };
         let versions = load::fetch(client, &status.id)?.versions;
-        versions.iter().filter(|it| it.version == *active).for_each(|it| reader.read(&status.id, &it.text));
+        texts.extend(versions.into_iter().find(|it| it.version == *active).map(|it| (status.id.clone(), it.text)));
         if status.state == RuleState::Broken
             && let Some(problem) = status.problems.first()
         {
@@ -178,7 +186,22 @@ fn enabled(client: &Client) -> Result<(Vec<Rule>, Vec<Gap>), Failure> {
             broken.push(Gap { id: status.id, title: status.title, cause: Cause::Broken, reason });
         }
     }
-    Ok((reader.finish().0, broken))
+    Ok((read_rules(texts.iter().map(|(id, text)| (id.as_str(), text.as_str()))), broken))
+}
+
+fn metric_gaps(client: &Client, groups: &[Arc<Group>]) -> Result<Vec<Gap>, Failure> {
+    if groups.is_empty() {
+        return Ok(Vec::new());
+    }
+    let stored: Vec<String> = read_list(&client.fetch("/api/v1/label/__name__/values", &[])?, "data")?;
+    let recorded = groups.iter().flat_map(|group| group.outputs()).map(str::to_owned);
+    let known = stored.into_iter().chain(recorded).collect();
+    let rules = groups.iter().flat_map(|group| group.rules.iter().map(move |rule| (&group.file, rule)));
+    let gaps = rules.filter_map(|(file, rule)| {
+        let reason = rule.missing_metric(&known)?;
+        Some(Gap { id: file.clone(), title: rule.name.clone(), cause: Cause::MissingMetric, reason })
+    });
+    Ok(gaps.collect())
 }
 
 struct Survey<'a> {

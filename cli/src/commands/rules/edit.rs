@@ -61,7 +61,10 @@ fn store(
     let response: RulesStored = read_json(&bytes)?;
     match context.style.json {
         true => print_json(&bytes)?,
-        false => lint::print(&response.refused, "", &context.style)?,
+        false => {
+            lint::print(&response.refused, "", &context.style)?;
+            lint::print(&response.warnings, "warning: ", &context.style)?;
+        }
     }
     let Some(stored) = response.stored.first() else { return Ok(Exit::No) };
     let next =

@@ -1,13 +1,14 @@
-//! `vigil rules health`: shows the last evaluation of each metric rule on this node.
+//! `vigil rules health`: shows the last evaluation of each metric rule on this node, and the troubles of all rules.
 
 use std::io::Write;
 
 use serde::Deserialize;
+use vigil_backend::Status;
 use vigil_client::{Exit, Failure, read_json};
 
 use crate::Context;
 use crate::output::table::{Cell, Table};
-use crate::output::{Paint, print_json, stdout};
+use crate::output::{Paint, one_line, print_json, stdout};
 
 /// The parts of the response of `/api/v1/rules` that are shown.
 #[derive(Deserialize)]
@@ -51,7 +52,11 @@ pub(super) fn run(context: &Context) -> Result<Exit, Failure> {
         out.write_all(table(&groups).render(&context.style.uncut()).0.as_bytes())?;
         out.flush()?;
     }
-    let is_healthy = groups.iter().flat_map(|group| &group.rules).all(|rule| rule.last_error.is_empty());
+    let status: Status = read_json(&context.client()?.fetch("/v1/status", &[])?)?;
+    let troubles: Vec<_> = status.problems.iter().filter(|problem| problem.rule.starts_with("vigil.rule.")).collect();
+    troubles.iter().for_each(|problem| context.style.note(&one_line(&problem.detail)));
+    let is_healthy =
+        troubles.is_empty() && groups.iter().flat_map(|group| &group.rules).all(|rule| rule.last_error.is_empty());
     Ok(if is_healthy { Exit::Ok } else { Exit::No })
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use clap::Args;
 use vigil_backend::{RuleFault, RuleOutcome, RuleText, RulesRequest, RulesStored};
 use vigil_client::{Exit, Failure, read_json};
-use vigil_detect::Heading;
+use vigil_detect::{Heading, MetricOutline};
 use vigil_model::units::count_text;
 
 use super::{lint, load};
@@ -54,6 +54,10 @@ fn apart(texts: Vec<RuleText>) -> (Vec<RuleText>, Vec<RuleFault>) {
     let mut ids = BTreeMap::new();
     let mut refused = Vec::new();
     let first = |text: &RuleText| {
+        // The node finds an id for it.
+        if MetricOutline::of(&text.text).is_some_and(|outline| !outline.has_id) {
+            return true;
+        }
         let Some(id) = Heading::of(&text.text).id else { return true };
         let Some(known) = ids.insert(id.clone(), text.name.clone()) else { return true };
         let message = format!("the id `{id}` is taken by {known}");

@@ -142,12 +142,12 @@ pub(super) fn read(text: &RuleText) -> Result<Vec<Rule>, Failure> {
     let mut reader = RuleReader::default();
     reader.read(&text.name, &text.text);
     let (rules, refused) = reader.finish();
-    match refused.first() {
-        None => Ok(rules),
-        Some(first) => Err(Failure::new(Exit::No, lines(&refused, first))),
-    }
+    accept(&refused)?;
+    Ok(rules)
 }
 
-fn lines(refused: &[Refused], first: &Refused) -> String {
-    refused[1..].iter().fold(first.to_string(), |all, fault| format!("{all}\n{fault}"))
+/// Fails with a line for each rejection, if there is one.
+pub(super) fn accept(refused: &[Refused]) -> Result<(), Failure> {
+    let lines: Vec<String> = refused.iter().map(Refused::to_string).collect();
+    if lines.is_empty() { Ok(()) } else { Err(Failure::new(Exit::No, lines.join("\n"))) }
 }

@@ -4,6 +4,7 @@ mod backtest;
 mod coverage;
 mod edit;
 mod enable;
+mod event_case;
 mod explain;
 mod health;
 mod import;
@@ -13,6 +14,7 @@ mod list;
 mod load;
 mod stored_events;
 mod test;
+mod test_files;
 
 use clap::{Args, Subcommand};
 use vigil_client::{Exit, Failure};
@@ -50,7 +52,7 @@ enum RulesCommand {
     Show(list::ShowArgs),
     /// Check rule files for errors; needs no node
     Lint(lint::LintArgs),
-    /// Show which events of a file a rule matches, or which incidents they cause; needs no node
+    /// Run files of test cases, or try a rule on the events of a file
     Test(test::TestArgs),
     /// Show a rule's source and conditions in VQL
     Explain(explain::ExplainArgs),
@@ -58,7 +60,7 @@ enum RulesCommand {
     Backtest(backtest::BacktestArgs),
     /// Show which enabled rules cannot fire on the stored events, and why
     Coverage(coverage::CoverageArgs),
-    /// Show the last evaluation of each metric rule on this node, and why one fails or is unknown
+    /// Show the last evaluation of each metric rule on this node, and the rules that fail, lack data or are late
     Health,
     /// Store rules from files, directories or tar archives; invalid ones are reported and skipped
     Import(import::ImportArgs),

@@ -65,6 +65,9 @@ pub(super) struct MaintenanceArgs {
     /// Duration: 30m, 2h, 1d
     #[arg(long = "for", value_parser = parse_duration, value_name = "DURATION")]
     duration: Duration,
+    /// Repeat it at the same time of day in the page's time zone: 1d, 7d
+    #[arg(long, value_name = "DAYS")]
+    every: Option<String>,
     #[command(flatten)]
     post: PostArgs,
 }
@@ -134,6 +137,7 @@ pub(super) fn maintenance(context: &Context, args: MaintenanceArgs) -> Result<Ex
         title: Some(args.title),
         from: args.from.map(|from| from.to_string()),
         until: Some(until),
+        every: args.every,
         ..args.post.request()
     };
     send(context, &args.page, &request)

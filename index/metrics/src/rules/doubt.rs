@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 use vigil_promql::{
-    Dependency, LabelMatcher, LabelNames, LabelSet, METRIC_NAME, Options, Run, Selection, Storage, StorageError,
-    TextTest, is_stale,
+    Dependency, Distortion, LabelMatcher, LabelNames, LabelSet, METRIC_NAME, Options, Run, Selection, Storage,
+    StorageError, TextTest, is_stale,
 };
 
 use crate::query::TimeSpan;
@@ -17,7 +17,7 @@ use crate::query::TimeSpan;
 /// How long before a member was cut off a series must have had a sample to count as one of its current series.
 const CURRENT_MS: i64 = 10 * 60_000;
 /// One target reports to one site, so a result about a target that this node sees lacks nothing.
-const TARGET_LABEL: &str = "instance";
+pub(super) const TARGET_LABEL: &str = "instance";
 
 /// Series of which only some labels are known. It covers every series that agrees with one of them in these labels.
 #[derive(Clone, Debug)]
@@ -30,9 +30,13 @@ pub struct Doubt {
     pub observed: i64,
 }
 
-/// The results of one evaluation that are unknown.
+/// The results of one evaluation that missing series can influence.
 #[derive(Clone, Debug, Default)]
-pub struct Doubts(Vec<Doubt>);
+pub struct Doubts {
+    results: Vec<Doubt>,
+    /// The selectors through which they do.
+    selectors: Vec<(Vec<LabelMatcher>, Distortion)>,
+}
 
 impl Doubt {
     pub fn of_series(series: BTreeSet<LabelSet>, reason: String, observed: i64) -> Doubt {
@@ -49,52 +53,64 @@ impl Doubt {
     }
 }
 
+impl From<Doubt> for Doubts {
+    fn from(doubt: Doubt) -> Doubts {
+        Doubts { results: vec![doubt], selectors: Vec::new() }
+    }
+}
+
 impl Doubts {
     /// Adds the results that depend, through one selector, on series in doubt. `inherited` are the labels that the
     /// rule leaves as they are.
-    pub fn add(&mut self, doubt: &Doubt, dependency: &Dependency<'_>, inherited: &LabelNames) {
+    pub fn add(&mut self, doubt: &Doubt, distortion: Distortion, dependency: &Dependency<'_>, inherited: &LabelNames) {
         let testable: Vec<&LabelMatcher> =
             dependency.matchers.iter().filter(|matcher| doubt.names.contains(&matcher.label)).collect();
         let is_selected = |labels: &&LabelSet| {
             testable.iter().all(|matcher| matcher.test.holds(labels.get(&matcher.label).map_or("", String::as_str)))
         };
         let names = doubt.names.intersection(&dependency.shared).intersection(inherited);
-        let series = doubt.series.iter().filter(is_selected).map(|labels| names.select(labels)).collect();
+        let series: BTreeSet<_> = doubt.series.iter().filter(is_selected).map(|labels| names.select(labels)).collect();
+        if series.is_empty() {
+            return;
+        }
+        self.selectors.push((dependency.matchers.to_vec(), distortion));
         self.insert(Doubt { names, series, reason: doubt.reason.clone(), observed: doubt.observed });
     }
 
-    /// Adds a doubt about the results themselves.
-    pub fn insert(&mut self, doubt: Doubt) {
-        if doubt.series.is_empty() {
-            return;
-        }
+    /// Returns how the series of a selector are affected; `None` if it lacks nothing.
+    pub fn of_selector(&self, matchers: &[LabelMatcher]) -> Option<Distortion> {
+        let of_selector = self.selectors.iter().filter(|(selector, _)| selector == matchers);
+        of_selector.map(|(_, distortion)| *distortion).reduce(Distortion::and)
+    }
+
+    fn insert(&mut self, doubt: Doubt) {
         // Merged, or their number would double with each rule in a chain.
-        match self.0.iter_mut().find(|known| known.names == doubt.names && known.reason == doubt.reason) {
+        match self.results.iter_mut().find(|known| known.names == doubt.names && known.reason == doubt.reason) {
             Some(known) => {
                 known.series.extend(doubt.series);
                 known.observed = known.observed.max(doubt.observed);
             }
-            None => self.0.push(doubt),
+            None => self.results.push(doubt),
         }
     }
 
     /// Whether it is unknown if there is a result with these labels, or what its value is.
     pub fn cover(&self, labels: &LabelSet) -> bool {
-        self.0.iter().any(|doubt| doubt.series.contains(&doubt.names.select(labels)))
+        self.results.iter().any(|doubt| doubt.series.contains(&doubt.names.select(labels)))
     }
 
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.results.is_empty()
     }
 
     /// Returns the doubts that a selector inherits if it reads `metric`, which a rule with these doubts writes.
     pub fn for_reader(&self, metric: &str, dependency: &Dependency<'_>) -> &[Doubt] {
-        if admits_metric(dependency.matchers, metric) { &self.0 } else { &[] }
+        if admits_metric(dependency.matchers, metric) { &self.results } else { &[] }
     }
 
     /// Returns the distinct reasons.
     pub fn reasons(&self) -> BTreeSet<&str> {
-        self.0.iter().map(|doubt| doubt.reason.as_str()).collect()
+        self.results.iter().map(|doubt| doubt.reason.as_str()).collect()
     }
 }
 
@@ -179,6 +195,6 @@ impl LastSample {
     }
 }
 
-fn label_set(run: &Run<'_>) -> LabelSet {
+pub(super) fn label_set(run: &Run<'_>) -> LabelSet {
     run.labels.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
 }

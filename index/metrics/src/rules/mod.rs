@@ -1,8 +1,8 @@
 //! Recording and alerting rules in Prometheus's format: reading them, and what follows from each evaluation.
 //!
 //! Every node evaluates every rule at the multiples of its interval, so all nodes mean the same instants. Which alerts
-//! fire is the shared state of [`vigil_respond::alerts`]. A node adds to it only what it lacks, and only what does not
-//! depend on series that the node is missing ([`Doubts`]).
+//! fire is the shared state of [`vigil_respond::alerts`]. A node adds to it only what it lacks, and nothing that the
+//! absence of a member's series may have caused ([`Doubts`], [`AtHand`]).
 
 mod alerting;
 mod anomaly;
@@ -10,21 +10,25 @@ mod doubt;
 mod output;
 mod read;
 mod template;
+pub mod test_case;
 #[cfg(test)]
 mod tests;
+mod unstored;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_model::GroupKey;
+use vigil_lifecycle::Timing;
+use vigil_model::{GroupKey, nearest};
 use vigil_promql::{LabelNames, LabelSet, METRIC_NAME, Query, QueryResult, Series, Value};
 use vigil_respond::alerts::ALERT_NAME;
 
-pub use self::alerting::{ActiveAlert, AlertChange, AlertTracker, Evaluation, REPEAT_EVERY_MS};
+pub use self::alerting::{ActiveAlert, AlertTracker, AtHand, Evaluation};
 pub use self::anomaly::AnomalyQueries;
 pub use self::doubt::{Doubt, Doubts, abandoned_series};
 pub use self::output::{Output, add_series};
 pub use self::read::{ReadFile, read_file};
 use self::template::Template;
+pub use self::unstored::{Overlay, UnstoredSeries};
 
 /// The origin of all samples that rules write. Nodes that record the same instant thus record one sample.
 pub const ORIGIN: &str = "rules";
@@ -65,9 +69,7 @@ pub struct Rule {
 /// What only an alerting rule has.
 #[derive(Debug)]
 pub struct Alerting {
-    /// `for`
-    pub pending_ms: i64,
-    pub keep_firing_ms: i64,
+    pub timing: Timing,
     /// As they were written.
     pub annotations: LabelSet,
     label_templates: BTreeMap<String, Template>,
@@ -84,22 +86,32 @@ pub enum ResultError {
 }
 
 impl Group {
+    /// Returns the metrics that its rules write.
+    pub fn outputs(&self) -> impl Iterator<Item = &str> {
+        self.rules.iter().flat_map(Rule::outputs)
+    }
+
     /// Returns its first instant after `time`.
     pub fn next_instant(&self, time: i64) -> i64 {
         (time.div_euclid(self.interval_ms) + 1) * self.interval_ms
     }
 
-    /// Returns the series in the result of a rule. A scalar is a series without labels.
+    /// Returns the series in the result of a rule.
     pub fn results(&self, result: QueryResult, time: i64) -> Result<Vec<Series<Value>>, ResultError> {
-        let series = match result {
-            QueryResult::Vector(series) | QueryResult::Matrix(series) => series,
-            QueryResult::Scalar(value) => vec![Series { labels: LabelSet::new(), samples: vec![(time, value.into())] }],
-            QueryResult::String(_) => Vec::new(),
-        };
+        let series = series_of(result, time);
         match self.limit {
             Some(limit) if series.len() > limit => Err(ResultError::TooMany { found: series.len(), limit }),
             _ => Ok(series),
         }
+    }
+}
+
+/// A scalar is a series without labels.
+fn series_of(result: QueryResult, time: i64) -> Vec<Series<Value>> {
+    match result {
+        QueryResult::Vector(series) | QueryResult::Matrix(series) => series,
+        QueryResult::Scalar(value) => vec![Series { labels: LabelSet::new(), samples: vec![(time, value.into())] }],
+        QueryResult::String(_) => Vec::new(),
     }
 }
 
@@ -112,6 +124,21 @@ impl Rule {
     /// Whether it may read the metric of this name.
     pub fn reads(&self, metric: &str) -> bool {
         self.expr.selectors().iter().any(|matchers| doubt::admits_metric(matchers, metric))
+    }
+
+    /// Says which metric it cannot do without, and which of the `known` ones was probably meant.
+    pub fn missing_metric(&self, known: &BTreeSet<String>) -> Option<String> {
+        let name =
+            self.expr.missing_metric(&|name| known.contains(name) || [ALERTS, ALERTS_FOR_STATE].contains(&name))?;
+        let with_suffix = known.get(&format!("{name}_total")).map(String::as_str);
+        let guess = with_suffix.or_else(|| nearest(name, known.iter().map(String::as_str)));
+        let guess = guess.map(|guess| format!("; did you mean `{guess}`?")).unwrap_or_default();
+        Some(format!("there is no metric `{name}`{guess}"))
+    }
+
+    /// Whether each of its results is about one target, so that a member's other series cannot matter.
+    pub fn is_per_target(&self) -> bool {
+        self.expr.dependencies().iter().all(|dependency| dependency.shared.contains(doubt::TARGET_LABEL))
     }
 
     /// Returns the labels that its alerts or series take over from the results of its expression.

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
+use std::time::Duration;
 
+use vigil_lifecycle::Timing;
 use vigil_model::GroupKey;
 use vigil_model::tree::{Content, Fault, Node, Options, Place};
 use vigil_promql::{LabelSet, METRIC_NAME, Query, SyntaxError, ValueType, parse_seconds};
@@ -12,7 +14,7 @@ use super::{Alerting, Group, RECEIPT, Rule};
 use crate::limits::{RULE_DURATIONS_MS, RULE_INTERVALS_MS, RULE_PAIRS_MAX, RULES_BYTES_MAX};
 use crate::scrape::turns::LEASE_METRIC;
 
-const DEFAULT_INTERVAL_MS: i64 = 60_000;
+pub(super) const DEFAULT_INTERVAL_MS: i64 = 60_000;
 /// The memory of a parsed template without its text, and of a node in the tree of a template or an expression.
 const TEMPLATE_BYTES: usize = 4_096;
 const NODE_BYTES: usize = 128;
@@ -30,7 +32,7 @@ pub struct ReadFile {
 }
 
 #[derive(Debug, thiserror::Error)]
-enum ValueError {
+pub(super) enum ValueError {
     #[error("`{text}` is not a duration from {} to {}, such as 30s or 1h30m", .bounds.0, .bounds.1)]
     Duration { text: String, bounds: (&'static str, &'static str) },
     #[error(transparent)]
@@ -41,7 +43,7 @@ enum ValueError {
 
 /// A label or an annotation.
 #[derive(Clone, Copy)]
-struct Pair<'t> {
+pub(super) struct Pair<'t> {
     at: Place,
     text: &'t str,
 }
@@ -129,8 +131,8 @@ fn read_rule(node: &Node, group: &Group, group_labels: &Pairs<'_>, read: &mut Re
     let record = options.text("record");
     let alert = options.text("alert");
     let expr = read_expr(&mut options);
-    let pending_ms = options.read("for", duration);
-    let keep_firing_ms = options.read("keep_firing_for", duration);
+    let duration_at = |key| Some(Duration::from_millis(options.read(key, duration)?.unsigned_abs()));
+    let timing = Timing::default().overridden(duration_at);
     let mut labels = group_labels.clone();
     labels.extend(pairs(&mut options, "labels"));
     let annotations = pairs(&mut options, "annotations");
@@ -140,7 +142,7 @@ fn read_rule(node: &Node, group: &Group, group_labels: &Pairs<'_>, read: &mut Re
     if let Some(label) = labels.get(METRIC_NAME) {
         options.fault(label.at, "a rule cannot set the label `__name__`");
     }
-    if record.is_some() && (pending_ms.is_some() || keep_firing_ms.is_some() || !annotations.is_empty()) {
+    if record.is_some() && (timing != Timing::default() || !annotations.is_empty()) {
         options.fault(node.at, "a recording rule has no `for`, `keep_firing_for` or `annotations`");
     }
     let name = match (record, alert) {
@@ -160,8 +162,7 @@ fn read_rule(node: &Node, group: &Group, group_labels: &Pairs<'_>, read: &mut Re
     };
     options.finish();
     let alerting = alert.map(|_| Alerting {
-        pending_ms: pending_ms.unwrap_or(0),
-        keep_firing_ms: keep_firing_ms.unwrap_or(0),
+        timing,
         annotations: texts(&annotations),
         label_templates: templates(&labels, read),
         annotation_templates: templates(&annotations, read),
@@ -201,7 +202,7 @@ fn interval(text: &str) -> Result<i64, ValueError> {
     milliseconds(text, RULE_INTERVALS_MS, ("1s", "1d"))
 }
 
-fn duration(text: &str) -> Result<i64, ValueError> {
+pub(super) fn duration(text: &str) -> Result<i64, ValueError> {
     milliseconds(text, RULE_DURATIONS_MS, ("0s", "366d"))
 }
 
@@ -218,7 +219,7 @@ fn milliseconds(
     }
 }
 
-fn list<'t>(options: &mut Options<'t, '_>, key: &'static str) -> &'t [Node] {
+pub(super) fn list<'t>(options: &mut Options<'t, '_>, key: &'static str) -> &'t [Node] {
     let Some(node) = options.node(key) else { return &[] };
     let Content::List(items) = &node.content else {
         options.fault(node.at, format_args!("`{key}` must be a list"));
@@ -228,7 +229,7 @@ fn list<'t>(options: &mut Options<'t, '_>, key: &'static str) -> &'t [Node] {
 }
 
 /// Unlike [`Options::pairs`], it keeps the positions, and takes an empty value as an empty text.
-fn pairs<'t>(options: &mut Options<'t, '_>, key: &'static str) -> Pairs<'t> {
+pub(super) fn pairs<'t>(options: &mut Options<'t, '_>, key: &'static str) -> Pairs<'t> {
     let mut pairs = Pairs::new();
     let Some(node) = options.node(key) else { return pairs };
     let Content::Map(entries) = &node.content else {
@@ -249,7 +250,7 @@ fn pairs<'t>(options: &mut Options<'t, '_>, key: &'static str) -> Pairs<'t> {
     pairs
 }
 
-fn texts(pairs: &Pairs<'_>) -> LabelSet {
+pub(super) fn texts(pairs: &Pairs<'_>) -> LabelSet {
     pairs.iter().map(|(name, pair)| ((*name).to_owned(), pair.text.to_owned())).collect()
 }
 

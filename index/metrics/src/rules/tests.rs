@@ -5,8 +5,8 @@ use std::ops::ControlFlow;
 
 use expect_test::expect;
 use vigil_model::{Class, Epoch, EventId, LogId, NodeId, Timestamp};
-use vigil_promql::{Column, Run, Selection, Storage, StorageError};
-use vigil_respond::alerts::{AlertBook, AlertDetails, AlertKey, AlertReport, AlertSource, ReportedState};
+use vigil_promql::{Column, Distortion, Run, Selection, Storage, StorageError};
+use vigil_respond::alerts::{AlertBook, AlertChange, AlertDetails, AlertKey, AlertSource};
 
 use super::template::Variables;
 use super::*;
@@ -39,7 +39,10 @@ fn results(all: &[&str]) -> Vec<Series<Value>> {
 fn doubts(rule: &Rule, missing: &[&str]) -> Doubts {
     let doubt = Doubt::of_series(missing.iter().map(|text| labels(text)).collect(), "b is missing".to_owned(), 0);
     let mut doubts = Doubts::default();
-    rule.expr.dependencies().iter().for_each(|dependency| doubts.add(&doubt, dependency, &rule.inherited_labels()));
+    rule.expr
+        .dependencies()
+        .iter()
+        .for_each(|dependency| doubts.add(&doubt, Distortion::STOPPED, dependency, &rule.inherited_labels()));
     doubts
 }
 
@@ -154,11 +157,18 @@ struct Cluster {
     nodes: [AlertTracker; 2],
     book: AlertBook,
     events: Vec<AlertDetails>,
+    at_hand: Option<AtHand>,
 }
 
 impl Cluster {
     fn new(yaml: &str) -> Cluster {
-        Cluster { rule: rule(yaml), nodes: Default::default(), book: AlertBook::default(), events: Vec::new() }
+        Cluster {
+            rule: rule(yaml),
+            nodes: Default::default(),
+            book: AlertBook::default(),
+            events: Vec::new(),
+            at_hand: None,
+        }
     }
 
     /// Evaluates on one node, and returns what it reports.
@@ -169,6 +179,8 @@ impl Cluster {
             instant: second * 1_000,
             results: &results(present),
             doubts: &doubts(&self.rule, missing),
+            at_hand: self.at_hand.as_ref(),
+            missing_members: None,
             reported: &self.book.of_source(source).map(|(key, standing)| (key.labels, standing)).collect(),
             restored: &BTreeMap::new(),
             may_lack_series: false,
@@ -177,21 +189,17 @@ impl Cluster {
         changes.into_iter().map(|change| self.report(change, Timestamp::from_millis(second * 1_000))).collect()
     }
 
-    fn report(&mut self, change: AlertChange, at: Timestamp) -> &'static str {
-        let (word, labels, since, state) = match change {
-            AlertChange::Firing { labels, since, details } => {
-                let log = LogId { node: NodeId([0; 32]), epoch: Epoch([0; 16]) };
-                let event = EventId { log, seq: self.events.len() as u64, class: Class::Logs, offset: 0 };
-                let state = ReportedState::Firing { event, severity: details.severity(), expires: None };
-                self.events.push(details);
-                ("firing", labels, since, state)
-            }
-            AlertChange::Resolved { labels, since } => {
-                ("resolved", labels, since, ReportedState::Resolved { ended: at })
-            }
+    fn report(&mut self, (labels, change): (GroupKey, AlertChange), at: Timestamp) -> &'static str {
+        let word = match change {
+            AlertChange::Firing { .. } => "firing",
+            AlertChange::Recovering { .. } => "recovering",
+            AlertChange::Resolved { .. } => "resolved",
         };
+        let log = LogId { node: NodeId([0; 32]), epoch: Epoch([0; 16]) };
+        let event = EventId { log, seq: self.events.len() as u64, class: Class::Logs, offset: 0 };
+        self.events.extend(change.details().cloned());
         let key = AlertKey::new(AlertSource::Rule(self.rule.identity), "f", &self.rule.name, labels);
-        self.book.add(&AlertReport { key, since, at, state }, at);
+        self.book.add(&change.report(key, at, &mut std::iter::once(event)).unwrap(), at);
         self.book.changed_cases(|event| self.events.get(event.seq as usize).cloned());
         word
     }
@@ -215,9 +223,10 @@ fn an_alert_fires_once_its_condition_has_held_without_a_break() {
 fn keep_firing_for_bridges_gaps_and_ends_on_all_nodes_together() {
     let mut cluster = Cluster::new("alert: A, expr: x, keep_firing_for: 20s");
     assert_eq!(cluster.evaluate(0, 0, &["a=1"], &[]), ["firing"]);
-    for (second, present) in [(10, &[][..]), (20, &["a=1"]), (30, &[]), (40, &[])] {
-        assert_eq!(cluster.evaluate(0, second, present, &[]), NOTHING, "{second}");
-    }
+    assert_eq!(cluster.evaluate(0, 10, &[], &[]), ["recovering"]);
+    assert_eq!(cluster.evaluate(0, 20, &["a=1"], &[]), ["firing"]);
+    assert_eq!(cluster.evaluate(0, 30, &[], &[]), ["recovering"]);
+    assert_eq!(cluster.evaluate(0, 40, &[], &[]), NOTHING);
     assert_eq!(cluster.evaluate(1, 40, &[], &[]), NOTHING);
     assert_eq!(cluster.evaluate(0, 50, &[], &[]), ["resolved"]);
     assert_eq!(cluster.evaluate(1, 50, &[], &[]), NOTHING);
@@ -253,6 +262,25 @@ fn only_alerts_about_missing_series_are_unknown() {
     assert_eq!(cluster.evaluate(0, 20, &["site=a,instance=3"], &missing), ["firing"]);
     assert_eq!(cluster.evaluate(0, 30, &[], &missing), ["resolved"]);
     assert_eq!(cluster.evaluate(1, 40, &[], &[]), ["resolved"]);
+}
+
+#[test]
+fn an_absence_ends_no_alert_but_one_that_began_without_the_missing_series_can_end() {
+    let mut cluster = Cluster::new("alert: A, expr: 'sum by (job) (x) > 5'");
+    let missing = ["__name__=x,job=old", "__name__=x,job=new"];
+    assert_eq!(cluster.evaluate(0, 0, &["job=old"], &[]), ["firing"]);
+    cluster.at_hand =
+        Some(AtHand { trusted: ["job=old", "job=new"].map(labels).into(), since: 5_000, is_fading: true });
+    assert_eq!(cluster.evaluate(0, 40, &["job=old", "job=new"], &missing), ["firing"]);
+    assert_eq!(cluster.events[1].annotations["missing_data"], "b is missing");
+    assert_eq!(cluster.evaluate(0, 50, &[], &missing), ["resolved"]);
+
+    // The other one stays unknown for longer than incidents are kept.
+    for day in 1..=45 {
+        cluster.evaluate(0, day * 86_400, &[], &missing);
+        cluster.book.forget(Timestamp::from_millis(day * 86_400_000));
+        assert_eq!(cluster.book.open().count(), 1, "day {day}");
+    }
 }
 
 /// The series `x` of some instances, each with the minutes at which it has a sample.
@@ -301,7 +329,7 @@ fn a_doubt_passes_through_a_recording_rule() {
         let mut doubts = Doubts::default();
         for dependency in rule.expr.dependencies() {
             for doubt in upstream.for_reader("r", &dependency) {
-                doubts.add(doubt, &dependency, &rule.inherited_labels());
+                doubts.add(doubt, Distortion::STOPPED, &dependency, &rule.inherited_labels());
             }
         }
         ["job=db", "job=web"].map(|result| doubts.cover(&labels(result)))

@@ -1,7 +1,7 @@
 //! Presents the statistics of spans as series, which are never stored.
 //!
-//! A series has a sample at the end of every step, which counts the spans that started since midnight UTC. Its value
-//! thus depends neither on the query nor on how far back a node's spans go, and no query reads more than its own days.
+//! A series has a sample at the end of every step, which counts the spans that ended since midnight UTC. Its value
+//! thus depends neither on the query nor on how far back a node's spans go, and a query reads little more than its days.
 
 mod families;
 
@@ -9,12 +9,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{ControlFlow, Range};
 
 use vigil_promql::{Column, LabelMatcher, LabelSet, Run, Selection, Storage, StorageError};
-use vigil_traces::statistics::{STEP_MS, Subject, Summary};
+use vigil_traces::statistics::{STEP_MS, STEPS_PER_DAY, Subject, Summary};
 
 use self::families::Counter;
 use crate::{Cardinality, Listing, Metadata, SeriesExemplars, SeriesReader};
 
-const STEPS_PER_DAY: i64 = 86_400_000 / STEP_MS;
 /// An estimate of the memory of a series' labels.
 const LABELS_BYTES: usize = 1_024;
 

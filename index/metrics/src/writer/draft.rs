@@ -6,12 +6,12 @@ use vigil_promql::{Histogram, METRIC_NAME};
 
 use super::numbering::Standing;
 use super::refusal::{Reason, offender, shortened};
+use super::reserve::Claim;
 use super::{Unconfirmed, Write, WriteContext, Writer};
 use crate::format::{self, Row, RowValue, batch, exemplar, histogram};
 use crate::key::write_key;
-use crate::limits::{DESCRIPTIONS_MAX, HELP_BYTES_MAX, ROW_BYTES_MAX, TARGET_SERIES_RESERVE, TIMES};
-use crate::scrape::turns::LEASE_METRIC;
-use crate::{Exemplar, Metadata, Point, Refusal, Samples, SeriesIndex, SeriesKey, WriteReport};
+use crate::limits::{DESCRIPTIONS_MAX, HELP_BYTES_MAX, ROW_BYTES_MAX, TIMES};
+use crate::{Exemplar, Metadata, Point, Refusal, Samples, SeriesIndex, WriteReport};
 
 /// What became of a series of the samples.
 #[derive(Clone, Copy)]
@@ -120,8 +120,9 @@ impl<'a> Draft<'a> {
             Standing::New => true,
         };
         let series_max = self.writer.settings.series_max;
-        let reserve = if describes_target(key, &samples.origin) { TARGET_SERIES_RESERVE } else { 0 };
-        let lacks_place = is_new && self.writer.active_series() >= series_max + reserve;
+        let claim = Claim::of(key, samples.origin.as_bytes());
+        let is_full = self.writer.active_series() >= series_max;
+        let lacks_place = is_new && is_full && !self.writer.numbering.reserves.admit(claim, series_max);
         let may_be_inherited = is_new && self.writer.numbering.has_inherited();
         if lacks_place && !may_be_inherited {
             return Err(Reason::TooManySeries(series_max));
@@ -134,7 +135,9 @@ impl<'a> Draft<'a> {
         }
         format::put_definition(&mut self.fields, self.writer.numbering(), number, &origin);
         self.definitions.push(&mut self.fields, Timestamp::from_millis(self.context.now), false)?;
-        self.writer.numbering.define(fingerprint, number);
+        // The series of an earlier process fill the limit first, and then the reserves.
+        let needs_reserve = if is_inherited { self.writer.numbering.own_series() >= series_max } else { is_full };
+        self.writer.numbering.define(fingerprint, number, claim, needs_reserve);
         self.unconfirmed.series.push(fingerprint);
         Ok(number)
     }
@@ -218,12 +221,6 @@ impl<'a> Draft<'a> {
             rest = &rest[count..];
         }
     }
-}
-
-/// Whether a series is the `up` or the lease of a scraped target. Without them, nobody would learn that it is down.
-fn describes_target(key: SeriesKey<'_>, origin: &str) -> bool {
-    let name = key.value(METRIC_NAME);
-    !origin.is_empty() && (name == b"up" || name == LEASE_METRIC.as_bytes())
 }
 
 fn histogram_bytes(histogram: &Histogram) -> Result<Vec<u8>, Reason> {

@@ -8,6 +8,7 @@ mod definition;
 mod draft;
 mod numbering;
 mod refusal;
+mod reserve;
 #[cfg(test)]
 mod tests;
 

@@ -3,6 +3,7 @@
 use rustc_hash::{FxHashMap, FxHashSet}; // lookup only: see the fields
 
 use super::Unconfirmed;
+use super::reserve::{Claim, Reserves};
 
 /// A keyed hash of 128 bits. It stands for the raw labels, which need not stay in memory.
 pub(super) type Fingerprint = [u64; 2];
@@ -16,6 +17,8 @@ struct Slot {
     /// The last write that carried the definition.
     defined_by: u32,
     is_confirmed: bool,
+    /// Whether it was admitted beyond the limit.
+    is_in_reserve: bool,
 }
 
 /// The state of a series at a write.
@@ -47,6 +50,7 @@ pub(super) struct Numbering {
     inherited: FxHashMap<Fingerprint, i64>,
     // lookup only: the confirmed descriptions of this generation
     described: FxHashSet<Fingerprint>,
+    pub(super) reserves: Reserves,
 }
 
 impl Numbering {
@@ -59,7 +63,12 @@ impl Numbering {
     }
 
     pub(super) fn active_series(&self) -> usize {
-        self.this_hour.len() + self.last_hour.len() + self.inherited.len()
+        self.own_series() + self.inherited.len()
+    }
+
+    /// Returns the number of active series that this process has written.
+    pub(super) fn own_series(&self) -> usize {
+        self.this_hour.len() + self.last_hour.len()
     }
 
     pub(super) fn inherit(&mut self, stored: Fingerprint, hour: i64) {
@@ -98,9 +107,11 @@ impl Numbering {
             return;
         }
         self.last_hour = std::mem::take(&mut self.this_hour);
+        self.reserves.begin_hour();
         if hour > self.hour + 1 {
             self.last_hour.clear();
             self.last_hour.shrink_to_fit();
+            self.reserves.begin_hour();
         }
         #[expect(clippy::disallowed_methods, reason = "the result does not depend on the order")]
         self.inherited.retain(|_, written| *written + 1 >= hour);
@@ -140,10 +151,16 @@ impl Numbering {
     }
 
     /// Notes that the current write defines a series.
-    pub(super) fn define(&mut self, series: Fingerprint, number: u32) {
+    pub(super) fn define(&mut self, series: Fingerprint, number: u32, claim: Claim, needs_reserve: bool) {
         self.next_number = self.next_number.max(number + 1);
-        self.last_hour.remove(&series);
-        let slot = Slot { generation: self.generation, number, defined_by: self.write, is_confirmed: false };
+        let current = self.this_hour.get(&series).copied();
+        let earlier = self.last_hour.remove(&series);
+        let is_in_reserve = current.or(earlier).map_or(needs_reserve, |slot| slot.is_in_reserve);
+        if current.is_none() {
+            self.reserves.add(claim, is_in_reserve, earlier.is_some());
+        }
+        let slot =
+            Slot { generation: self.generation, number, defined_by: self.write, is_confirmed: false, is_in_reserve };
         self.this_hour.insert(series, slot);
     }
 

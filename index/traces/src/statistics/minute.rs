@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::builder::{CompactSpan, Operation};
-use super::{Calls, Connection, RecordPlace, STEPS_PER_MINUTE, Steps, Subject, Summary, step_of};
+use super::{Calls, Connection, Extent, RecordPlace, Steps, Subject, Summary};
 use crate::{Kind, SpanId, Status, TraceId};
 
 /// The distinct spans that started in one minute.
@@ -68,7 +68,7 @@ impl Minute {
             + size_of_val(self.parents.as_slice())
             + size_of_val(self.orphans.as_slice())
             + size_of_val(self.copies.as_slice())
-            + self.settled.iter().map(Summary::memory_bytes).sum::<usize>()
+            + self.settled.values().map(Summary::memory_bytes).sum::<usize>()
     }
 }
 
@@ -94,7 +94,7 @@ fn find_parent<'a>(
     with_id(child.parent_id).min_by_key(|side| side.kind == Kind::Client)
 }
 
-type CallsByStep = [Calls; STEPS_PER_MINUTE as usize];
+type CallsByStep = BTreeMap<Extent, Calls>;
 
 /// Counts by the index of the operation, which spares comparing texts for every span.
 struct Tally<'a> {
@@ -117,14 +117,14 @@ impl<'a> Tally<'a> {
     fn count(&mut self, span: &CompactSpan, parent: Option<&'a Operation>) {
         let operation = &self.operations[span.operation];
         let counts = &mut self.counts[span.operation];
-        let step = step_of(span.start).rem_euclid(STEPS_PER_MINUTE) as usize;
+        let extent = Extent::of(span.start, span.duration_ns);
         let has_failed = operation.status == Status::Error;
-        counts.all[step].add(span.duration_ns, has_failed, span.weight);
+        counts.all.entry(extent).or_default().add(span.duration_ns, has_failed, span.weight);
 
         let receives = matches!(operation.kind, Kind::Server | Kind::Consumer);
         let comes_from_outside = parent.is_none_or(|parent| parent.service != operation.service);
         if receives || comes_from_outside {
-            counts.entering[step].add(span.duration_ns, has_failed, span.weight);
+            counts.entering.entry(extent).or_default().add(span.duration_ns, has_failed, span.weight);
         }
 
         let Some(parent) = parent else { return };
@@ -135,13 +135,13 @@ impl<'a> Tally<'a> {
             // A client that times out has failed, whatever the server says.
             let has_failed = has_failed || (sends && parent.status == Status::Error);
             let edge = counts.by_client.entry((&parent.service, connection)).or_default();
-            edge[step].add(span.duration_ns, has_failed, span.weight);
+            edge.entry(extent).or_default().add(span.duration_ns, has_failed, span.weight);
         }
     }
 
     fn added_to(self, mut steps: Steps) -> Steps {
         let mut add = |subject: Subject, calls: &CallsByStep| {
-            steps.iter_mut().zip(calls).for_each(|(summary, calls)| summary.add(&subject, calls));
+            calls.iter().for_each(|(extent, calls)| steps.entry(*extent).or_default().add(&subject, calls));
         };
         // The indexes follow the order of arrival, on which the rounding of sums must not depend.
         let mut sorted: Vec<_> = self.operations.iter().zip(&self.counts).collect();

@@ -2,7 +2,8 @@
 //!
 //! Spans are grouped by the minute in which they start. A [`MinuteBuilder`] drops the copies among them and pairs
 //! children with parents. The resulting [`Minute`] looks for the remaining parents in its neighbours, and yields one
-//! [`Summary`] for each *step* of 15 seconds. The result depends only on the set of spans, so all nodes agree.
+//! [`Summary`] for the *steps* of 15 seconds in which spans start and end. The result depends only on the set of spans,
+//! so all nodes agree.
 
 mod builder;
 mod calls;
@@ -10,6 +11,8 @@ mod minute;
 mod summary;
 #[cfg(test)]
 mod tests;
+
+use std::collections::BTreeMap;
 
 pub use builder::{FIELDS, MinuteBuilder, RecordPlace, SpanValues};
 pub use calls::{BUCKET_BOUNDS_NS, Calls};
@@ -22,8 +25,29 @@ pub const STEPS_PER_MINUTE: i64 = 4;
 /// How many minutes before and after its own a span's parent is looked for.
 pub const PARENT_REACH_MINUTES: i64 = 5;
 
-/// The summaries of the steps of one minute.
-pub type Steps = [Summary; STEPS_PER_MINUTE as usize];
+pub const STEPS_PER_DAY: i64 = 86_400_000 / STEP_MS;
+/// How long before midnight the spans are looked for that end on a day.
+pub const OVERNIGHT_STEPS: i64 = 60 * STEPS_PER_MINUTE;
+
+/// The steps in which a span starts and ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Extent {
+    pub start: i64,
+    pub end: i64,
+}
+
+/// The summaries of the spans that started in one period.
+pub type Steps = BTreeMap<Extent, Summary>;
+
+impl Extent {
+    /// A span that the day of its end would not find ends with the last day that does.
+    fn of(start: Timestamp, duration_ns: i64) -> Extent {
+        let end = step_of(Timestamp(start.0.saturating_add(duration_ns)));
+        let start = step_of(start);
+        let last_day = (start + OVERNIGHT_STEPS).div_euclid(STEPS_PER_DAY);
+        Extent { start, end: end.min((last_day + 1) * STEPS_PER_DAY - 1) }
+    }
+}
 
 /// Returns the number of the step that contains `time`, counted from 1970.
 #[inline]

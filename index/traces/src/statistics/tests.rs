@@ -23,7 +23,7 @@ fn edges(steps: &Steps) -> Vec<String> {
         let Subject::Edge { client, server, connection } = subject else { return None };
         Some(format!("{client}>{server} {connection:?} {}/{}", calls.errors, calls.count))
     };
-    steps[0].iter().filter_map(edge).collect()
+    steps.values().flat_map(Summary::iter).filter_map(edge).collect()
 }
 
 #[test]

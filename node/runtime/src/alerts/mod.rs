@@ -19,6 +19,7 @@ pub(crate) mod overflow;
 pub(crate) mod report;
 pub(crate) mod roster;
 pub(crate) mod routing;
+mod rule_health;
 pub(crate) mod rules;
 pub(crate) mod state;
 pub(crate) mod status_pages;

@@ -12,6 +12,7 @@ use super::assets::Assets;
 use super::notifying::delivery::Courier;
 use super::overflow::OverflowTracker;
 use super::routing::Alerting;
+use super::rule_health::RuleHealth;
 
 pub(crate) struct AlertState {
     /// Receivers and routes.
@@ -32,6 +33,7 @@ pub(crate) struct AlertState {
     pub(super) book: Mutex<AlertBook>,
     /// Whether the book has the reports that the log held at the start.
     pub(crate) is_book_loaded: AtomicBool,
+    pub(super) rule_health: RuleHealth,
     /// Memory use and overflow of detection.
     pub(super) overflow: OverflowTracker,
     /// Members with an open incident about them.
@@ -51,6 +53,7 @@ impl AlertState {
             escalation_steps: AtomicU64::default(),
             book: Mutex::default(),
             is_book_loaded: AtomicBool::default(),
+            rule_health: RuleHealth::default(),
             overflow: OverflowTracker::default(),
             member_problems: Mutex::default(),
         }

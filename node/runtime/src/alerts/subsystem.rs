@@ -17,10 +17,12 @@ use super::notifying::{self, CallQueue, IncidentService};
 use super::routing::Alerting;
 use super::rules::{self, Rules};
 use super::state::AlertState;
+use crate::alerts::uptime::board::Maintenance;
 use crate::base::error::RunError;
 use crate::base::metrics;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::worker::Latch;
+use crate::crdt::retention::RetentionTracker;
 use crate::index::reader::LogReader;
 use crate::node::briefing::Briefing;
 
@@ -112,13 +114,22 @@ impl Alerts {
             return None;
         }
         let names = names.join(", ");
-        Some(format!("rule {rule} misses all events of {names}; write its durations like 90m, or upgrade Vigil there"))
+        Some(format!(
+            "rule {rule} misses all events of {names}; write its durations like 90m and leave out `for`, \
+             `keep_firing_for` and `flap_window`, or upgrade Vigil there"
+        ))
     }
 
     /// Returns the service that answers requests about incidents and silences.
-    pub(crate) fn incident_service(&self) -> IncidentService {
+    pub(crate) fn incident_service(
+        &self,
+        maintenance: Arc<dyn Maintenance>,
+        retention: Arc<RetentionTracker>,
+    ) -> IncidentService {
         let AlertContext { admin, members, rows, state, calls, changes, .. } = &self.context;
         IncidentService {
+            maintenance,
+            retention,
             admin: admin.clone(),
             members: members.clone(),
             rows: rows.clone(),

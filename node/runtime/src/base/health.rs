@@ -10,7 +10,7 @@ use vigil_backend::{Metrics, ProblemStatus};
 use vigil_respond::MemberProblem;
 
 /// The kinds of problem that subsystems report here.
-const KINDS: [MemberProblem; 7] = [
+const KINDS: [MemberProblem; 10] = [
     MemberProblem::Certificate,
     MemberProblem::Damaged,
     MemberProblem::Backup,
@@ -18,6 +18,9 @@ const KINDS: [MemberProblem; 7] = [
     MemberProblem::TooFewCopies,
     MemberProblem::Forwarding,
     MemberProblem::Plugin,
+    MemberProblem::RuleFailing,
+    MemberProblem::RuleUnknown,
+    MemberProblem::RuleLate,
 ];
 
 /// What is wrong, and what to do about it. The detail is written to the log, so it must not quote events.

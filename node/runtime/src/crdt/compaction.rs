@@ -39,6 +39,11 @@ const STARTUP: Duration = Duration::from_secs(60);
 /// From this many expired blocks on, about 35 MB of headers, the status says what keeps them.
 const NOTABLE_BLOCKS: u64 = 100_000;
 
+/// Whether a data directory was made by a release up to `375b0c6`.
+pub(crate) fn is_from_earlier_release(dir: &Path) -> bool {
+    !dir.join(DEFAULT_FILE).is_file()
+}
+
 /// Makes compaction the default for a data directory that has no log yet.
 pub(crate) fn enable_by_default(dir: &Path) -> Result<(), RunError> {
     write_private(&dir.join(DEFAULT_FILE), "With this file, `storage.compaction: auto` means `always`.\n")
@@ -86,7 +91,7 @@ impl Compaction {
     pub(crate) fn new(foundation: &Foundation, retention: Arc<RetentionTracker>) -> Compaction {
         let settings = &foundation.settings;
         let mode = match settings.storage.compaction {
-            CompactionMode::Auto if settings.data_dir.join(DEFAULT_FILE).is_file() => CompactionMode::Always,
+            CompactionMode::Auto if !is_from_earlier_release(&settings.data_dir) => CompactionMode::Always,
             mode => mode,
         };
         Compaction {

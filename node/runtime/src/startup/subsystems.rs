@@ -16,6 +16,7 @@ use crate::alerts::language_model::LanguageModel;
 use crate::alerts::metric_rules::MetricRules;
 use crate::alerts::report::Reports;
 use crate::alerts::routing::{self, Alerting};
+use crate::alerts::rules::DataCheck;
 use crate::alerts::rules::service::RuleService;
 use crate::alerts::rules::{RuleRunner, Rules};
 use crate::alerts::state::AlertState;
@@ -128,8 +129,9 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
 
     let access = AccessService::new(foundation, parts.retention.clone(), briefing.clone());
     let erasable = Arc::new(ErasableStore::new(access.accounts.clone(), foundation.members.clone()));
+    let source = routing::Source::new(erasable.clone(), access.accounts.clone(), foundation.members.clone());
     let alerting =
-        Alerting::new(routing::Source::new(erasable.clone(), access.accounts.clone(), foundation.members.clone()));
+        Alerting::new(source, crate::crdt::compaction::is_from_earlier_release(&foundation.settings.data_dir));
     let assets = Assets::new(access.accounts.clone(), foundation.members.clone());
     let alerts = Alerts::new(
         foundation,
@@ -161,13 +163,21 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let alert_state = alerts.state();
     let actions = Actions::new(foundation, alerts.state());
     let metric_rules = MetricRules::new(foundation, rules.clone(), series.clone(), queries.clone(), alerts.state());
-    let incident_service = Arc::new(alerts.incident_service());
+    let status_store = status_pages::Store::new(document_log.clone(), access.accounts.clone());
+    let incident_service = Arc::new(alerts.incident_service(status_store.clone(), parts.retention.clone()));
     crate::alerts::briefing::serve(foundation, access.accounts.clone(), incident_service.clone());
     let feeds = Feeds::new(foundation, queries.clone(), incident_service.clone(), parts.cipher.clone())?;
     let forwarding = Forwarding::new(foundation, feeds.clone());
     let subscriptions = Subscriptions::load(feeds.clone(), foundation.calls.clone())?;
-    let reports = Reports { queries: queries.clone(), incidents: incident_service.clone() };
-    let rule_runner = Arc::new(RuleRunner { rules: rules.clone(), incident_service: incident_service.clone() });
+    let data_check = DataCheck { rules: rules.clone(), queries: queries.clone(), promql: promql.clone() };
+    let reports =
+        Reports { data_check: data_check.clone(), queries: queries.clone(), incidents: incident_service.clone() };
+    let rule_runner = Arc::new(RuleRunner {
+        rules: rules.clone(),
+        data_check: data_check.clone(),
+        runtime: foundation.runtime.clone(),
+        incident_service: incident_service.clone(),
+    });
     let mut runners = routing::runners(&alert_state);
     runners.push((&kinds::rules::KIND, rule_runner));
     let dependencies = workflows::Dependencies {
@@ -176,17 +186,17 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         search: search.clone(),
         // With a queue of their own, thresholds do not wait behind the queries of a dashboard.
         promql: Promql::new(series.clone(), queries.clone()),
+        metric_rules: metric_rules.clone(),
         reports: reports.clone(),
         actions: Arc::new(actions.clone()),
     };
     let workflows = Workflows::new(foundation, dependencies);
     runners.push((&kinds::workflows::KIND, Arc::new(workflows.clone())));
     let board = Board::default();
-    let status_store = status_pages::Store::new(document_log.clone(), access.accounts.clone());
     let status_pages = StatusPages::new(foundation, status_store.clone(), board.clone(), alert_state.clone());
     let dependencies = uptime::Dependencies {
         board: board.clone(),
-        maintenance: Some(status_store),
+        maintenance: status_store,
         documents: erasable.clone(),
         accounts: access.accounts.clone(),
         alerts: alert_state.clone(),
@@ -288,7 +298,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         cold_storage: Arc::new(ColdStorageService(parts.cold_storage)),
         lake: Arc::new(lake),
         incident_service,
-        rules: RuleService { rules, documents: documents.clone() },
+        rules: RuleService { rules, data_check, documents: documents.clone() },
         documents,
         web,
         uptime,

@@ -194,6 +194,9 @@ export type ActionView = {
   until: string | null;
 };
 
+/** Where an alert is in its lifecycle. `unknown`: This node lacks the data to tell whether it goes on. `recovering`: Its condition is clear, but not yet for long enough. `flapping`: Its condition has come back, and has not been steady since. `resolved`: Its condition is clear, but a person has reopened the incident. */
+export type AlertPhase = "firing" | "unknown" | "recovering" | "flapping" | "resolved";
+
 /** The windows that led to an anomaly, oldest first. */
 export type AnomalyChart = {
   /** What the numbers are, such as `count`. */
@@ -691,8 +694,8 @@ export type CheckSite = {
   state: CheckState;
 };
 
-/** The state of a check, as a whole or at one site. `failing`: It fails, and that has yet to be confirmed. `down`: Enough sites have confirmed a failure. `unreachable`: It fails from a site, but too few other sites agree or can be heard. `pending`: There is no result yet. `silent`: The site is stopped or cut off. `unable`: The check cannot run, which says nothing about its target. `paused`: Its document is not active. */
-export type CheckState = "up" | "failing" | "down" | "unreachable" | "pending" | "silent" | "unable" | "paused";
+/** The state of a check, as a whole or at one site. `failing`: It fails, and that has yet to be confirmed. `degraded`: Many of its probes fail, but never for long. `down`: Enough sites have confirmed a failure. `unreachable`: It fails from a site, but too few other sites agree or can be heard. `pending`: There is no result yet. `silent`: The site is stopped or cut off. `unable`: The check cannot run, which says nothing about its target. `paused`: Its document is not active. */
+export type CheckState = "up" | "failing" | "degraded" | "down" | "unreachable" | "pending" | "silent" | "unable" | "paused";
 
 /** A check or heartbeat. */
 export type CheckStatus = {
@@ -1011,8 +1014,10 @@ export type DeliveryStatus = {
 
 /** A destination that an incident would be routed to. */
 export type DestinationStatus = {
-  /** The time interval that currently mutes it. */
+  /** The time interval that currently mutes it, or else a silence, an inhibition or maintenance. */
   muted_by: string | null;
+  /** All that apply besides its time interval. */
+  mutes?: MuteStatus[];
   /** The escalation policy; absent if the route has none. */
   policy?: string;
   /** The receiver; null if the route notifies no one. */
@@ -2014,6 +2019,8 @@ export type Incident = {
   inhibited_by: string[];
   /** The labels that silences and routes match on. */
   labels: Record<string, string>;
+  /** The phase of its alert; absent if it is over, or its rule has no condition that can become clear. */
+  phase?: AlertPhase;
   /** The policies that escalate it; absent if there are none. */
   policies?: string[];
   /** The receivers that are notified of it. */
@@ -2732,6 +2739,23 @@ export type ModelVersion = {
   version: number;
 };
 
+/** A way to mute. `time_interval`: `mute` or `active` of a route. `maintenance`: A window of a status page. */
+export type MuteKind = "silence" | "time_interval" | "inhibition" | "maintenance" | "quiet_hours";
+
+/** Something that holds notifications back. */
+export type MuteStatus = {
+  /** Whether it applies now. */
+  active: boolean;
+  /** What it holds back. */
+  covers: string;
+  /** Its start, if it has a fixed one. */
+  from: string | null;
+  kind: MuteKind;
+  /** The silence's id, the interval, the inhibiting incident, the title of the maintenance, or the person. */
+  name: string;
+  until: string | null;
+};
+
 /** An invitation to set a password. */
 export type NewInvitation = {
   /** Expiry time, RFC 3339. */
@@ -3391,6 +3415,8 @@ export type ReplicaStatus = {
 export type Report = {
   /** RFC 3339. */
   from: string;
+  /** The enabled rules whose data has never arrived. */
+  rules_without_data: RuleWithoutData[];
   sections: ReportSection[];
   to: string;
   /** What the report may be missing. */
@@ -3728,6 +3754,14 @@ export type RuleVersion = {
   text: string;
   /** The version's hash. */
   version: string;
+};
+
+/** A rule that cannot match anything that the cluster has. */
+export type RuleWithoutData = {
+  /** The id of the rule, or of its file. */
+  id: string;
+  reason: string;
+  title: string;
 };
 
 /** Something that was checked and is not the cause. */
@@ -4133,6 +4167,8 @@ export type Silence = {
   tests: string[];
   /** End time; if it was ended early, the time of that. */
   until: string;
+  /** Why it may not last as long as it says; only in the answer to its creation. */
+  warning?: string;
 };
 
 /** `POST /v1/silences` */
@@ -4154,6 +4190,8 @@ export type SilenceState = "pending" | "active" | "expired";
 
 /** Response of `GET /v1/silences`. */
 export type Silences = {
+  /** What else holds notifications back. */
+  mutes: MuteStatus[];
   silences: Silence[];
 };
 
@@ -4373,6 +4411,8 @@ export type StatusPageList = {
 /** An incident or a maintenance window. */
 export type StatusPageNotice = {
   components: string[];
+  /** The days after which maintenance repeats. `from` and `until` are then those of its current or next window. */
+  every_days?: number;
   from: string;
   id: string;
   stage: StatusPageStage;
@@ -4441,6 +4481,8 @@ export type StatusPageView = {
 export type StatusUpdateRequest = {
   /** The names of the affected components. Maintenance without any affects all. */
   components?: string[] | null;
+  /** After how many days maintenance repeats, like `7d`, until it is completed or cancelled. */
+  every?: string | null;
   /** The start of maintenance, as RFC 3339 or like `now+2h`; now for a new notice. */
   from?: string | null;
   /** Only for incidents; `partial_outage` for a new one. */

@@ -7,10 +7,12 @@ use vigil_detect::correlate::Revision;
 use vigil_detect::finding::Cursor;
 use vigil_detect::window::{Learning, Observation, Outage, Partial, Windows, read_partial};
 use vigil_detect::{Correlator, Finding, Rule};
+use vigil_lifecycle::Lifecycle;
 use vigil_model::limits::EPISODE_EVIDENCE_MAX;
 use vigil_model::{Class, Episode, EventId, NodeId, Record, RequestId, Timestamp};
 use vigil_respond::Ending;
 
+use super::stragglers::Stragglers;
 use crate::alerts::overflow::{Held, Overflow};
 use crate::alerts::roster::PeerWatermarks;
 use crate::alerts::rules::ActiveRules;
@@ -60,6 +62,7 @@ pub(super) struct EpisodeBuilder {
     applied: Erasures,
     /// Revisions from reading the log back, until the next [`EpisodeBuilder::update_episodes`].
     replayed: Vec<Revision>,
+    pub(super) stragglers: Stragglers,
 }
 
 impl EpisodeBuilder {
@@ -81,6 +84,7 @@ impl EpisodeBuilder {
             erased: BTreeMap::new(),
             applied: Erasures::default(),
             replayed: Vec::new(),
+            stragglers: Stragglers::default(),
         }
     }
 
@@ -130,9 +134,28 @@ impl EpisodeBuilder {
     pub(super) fn add_partial(&mut self, partial: &Partial, control: &Control) {
         if self.is_limited(partial.log.node, control) {
             self.windows.add_restricted(partial);
+        } else if self.windows.is_premature(partial) {
+            self.stragglers.add_premature(partial);
         } else {
             self.windows.add(partial);
         }
+    }
+
+    /// Notes that a partial count is new, and so must be evaluated however old its window is.
+    pub(super) fn note_arrival(&mut self, partial: &Partial) {
+        if self.windows.is_overdue(partial) {
+            self.stragglers.add_overdue(partial);
+        }
+    }
+
+    /// Takes over the old counts that the builder for the previous rules has yet to evaluate.
+    pub(super) fn inherit_backlogs(&mut self, previous: &mut EpisodeBuilder) {
+        std::mem::swap(&mut self.stragglers, &mut previous.stragglers);
+        self.stragglers.premature = previous.stragglers.premature;
+    }
+
+    pub(super) fn lifecycle(&self, episode: &Episode) -> Option<Lifecycle> {
+        self.windows.lifecycle(episode)
     }
 
     pub(super) fn note_outage(&mut self, outage: Outage) {

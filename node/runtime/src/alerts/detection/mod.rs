@@ -9,6 +9,7 @@ mod evaluation;
 mod outages;
 mod own_progress;
 mod replay;
+mod stragglers;
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -17,8 +18,8 @@ use crossbeam_channel::Sender;
 use tokio::sync::watch;
 use vigil_backend::TailBatch;
 use vigil_crdt::StoreError;
-use vigil_detect::RuleSet;
 use vigil_detect::correlate::Revision;
+use vigil_detect::{RuleKind, RuleSet};
 use vigil_model::{BlockRef, Class, Hash, Timestamp};
 use vigil_respond::Case;
 
@@ -29,6 +30,7 @@ use super::findings::{arrived, received};
 use super::labels::labels;
 use super::outbox::{BUSY, GATHER, Outbox};
 use super::overflow::Overflow;
+use super::rule_health::{Evaluator, Trouble};
 use super::rules::ActiveRules;
 use crate::alerts::roster::{self, PeerWatermarks};
 use crate::base::class_reader::ClassReader;
@@ -42,6 +44,8 @@ const REPORT_EVERY_MS: i64 = 1_000;
 /// After new blocks, rounds follow at short pauses for a while, so that their counts are written soon.
 const ACTIVE_FOR: Duration = Duration::from_secs(1);
 const ACTIVE_PAUSE: Duration = Duration::from_millis(100);
+/// Rules are late once events wait for this long.
+const LAG_MAX: Duration = Duration::from_secs(60);
 /// It must be short enough not to look like a suspension of the machine.
 const PAUSE_WITHOUT_RULES: Duration = Duration::from_secs(5);
 
@@ -181,13 +185,29 @@ impl Detector {
         }
         self.reported = Some((now, rules.set));
         *self.context.rules.learning.lock() = self.episode_builder.learning();
+        self.note_health(now);
         Some(Detected { rules: rules.clone(), cases, until: self.upto, overflow: self.episode_builder.overflowing() })
+    }
+
+    fn note_health(&self, now: Timestamp) {
+        let active = self.evaluator.active();
+        let stragglers = &self.episode_builder.stragglers;
+        let failing = active.set_aside.iter().chain(stragglers.overflowed());
+        let mut troubles: Vec<_> = failing.map(|rule| (Trouble::Failing, rule.clone())).collect();
+        if stragglers.premature.is_some() {
+            let rules = "window rules, because a member's counts are over a day ahead of this node's clock";
+            troubles.push((Trouble::Unknown, rules.to_owned()));
+        }
+        if !active.rules.is_empty() && self.upto < now.minus(LAG_MAX) {
+            troubles.push((Trouble::Late, "all rules about events".to_owned()));
+        }
+        self.context.state.rule_health.note(Evaluator::Detection, troubles);
     }
 
     /// Applies changed rules.
     fn follow_rules(&mut self, now: Timestamp) {
         let active = self.rules.borrow().clone();
-        if active.set != self.evaluator.active().set
+        if (active.set != self.evaluator.active().set || self.episode_builder.stragglers.need_reload(now))
             && self.outbox.is_empty()
             && let Err(error) = self.change_rules(active, now)
         {
@@ -200,6 +220,7 @@ impl Detector {
             EpisodeBuilder::new(self.context.log.node, active.clone(), now, self.context.window_bytes);
         episode_builder.inherit_outages(&self.episode_builder);
         self.findings = self.read_findings(&mut episode_builder, now)?;
+        episode_builder.inherit_backlogs(&mut self.episode_builder);
         self.evaluator.finish(now, &mut self.outbox);
         let log = self.context.log;
         let next = self.evaluator.next();
@@ -229,7 +250,11 @@ impl Detector {
                 && let Some(log) = number
             {
                 // Bodies that have left the disk meanwhile are not among the arrivals.
-                self.evaluate_blocks(own, self.evaluator.first_unseen()..batch.seq, now);
+                if let Err(error) = self.evaluate_blocks(own, self.evaluator.first_unseen()..batch.seq, now) {
+                    // The blocks before this one must not be counted again.
+                    self.seen = batch.local_seq - 1;
+                    return tracing::error!(%error, "detection cannot read the log; retrying");
+                }
                 let received = received(&*store, BlockRef { log, seq: batch.seq }, now);
                 self.evaluator.take(batch, &self.context.members.name(&own.node), received, &mut self.outbox);
                 self.upto = self.upto.max(received);
@@ -250,7 +275,10 @@ impl Detector {
         let followed =
             findings.follow(&*context.store, *seen, now, &mut |_, id, record| match read(id, record, &me, &control) {
                 Some(FindingsRecord::Finding(finding)) => episode_builder.add_finding(&finding, &control),
-                Some(FindingsRecord::Partial(partial)) => episode_builder.add_partial(&partial, &control),
+                Some(FindingsRecord::Partial(partial)) => {
+                    episode_builder.add_partial(&partial, &control);
+                    episode_builder.note_arrival(&partial);
+                }
                 Some(FindingsRecord::Cursor(_)) | None => {}
             });
         if let Err(error) = followed {
@@ -260,12 +288,13 @@ impl Detector {
 
     /// Returns the new and changed episodes, with the labels of their evidence.
     fn changed_cases(&mut self, now: Timestamp) -> Vec<Case> {
+        let mut changed = self.judge_backlogs();
         let Detector { context, episode_builder, watermarks, upto, .. } = self;
         let control = context.members.snapshot();
-        let changed = episode_builder.update_episodes(&control, now, *upto, || {
+        changed.extend(episode_builder.update_episodes(&control, now, *upto, || {
             roster::build(&context.rows, *upto, watermarks);
             watermarks.clone()
-        });
+        }));
         if changed.is_empty() {
             return Vec::new();
         }
@@ -286,12 +315,16 @@ impl Detector {
                 description = format!("{sentence}\n{description}").trim_end().to_owned();
             }
             let arrived = episode.evidence.last().and_then(|event| arrived(&*context.store, event));
+            // A site that was cut off sealed its events long before their counts arrived here.
+            let is_of_backlog = late && rule.is_some_and(|rule| matches!(rule.kind, RuleKind::Window(_)));
+            let arrived = if is_of_backlog { Some(now) } else { arrived };
             let ending = episode_builder.ending(&episode);
             Case {
                 late,
                 at_least,
                 arrived,
                 ending,
+                lifecycle: episode_builder.lifecycle(&episode),
                 sole_site,
                 chart: observation.map(|observation| observation.chart.into()),
                 labelling: labels.labelling,

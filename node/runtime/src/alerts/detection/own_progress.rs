@@ -31,9 +31,9 @@ impl OwnProgress {
         self.coverage.next(log)
     }
 
-    /// Returns the counts that continue at [`OwnProgress::next`].
-    pub(super) fn resume(&self, log: LogId, rules: &[Rule]) -> Counts {
-        Counts::resume(log, self.next(&log), rules, self.ahead.get(&log).into_iter().flatten())
+    /// Returns the counts that continue at the block `next`.
+    pub(super) fn resume(&self, log: LogId, next: u64, rules: &[Rule]) -> Counts {
+        Counts::resume(log, next, rules, self.ahead.get(&log).into_iter().flatten())
     }
 }
 

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::atomic::Ordering;
 
 use vigil_backend::{Absence, TailBatch};
-use vigil_crdt::StoreError;
+use vigil_crdt::{LogHead, StoreError};
 use vigil_model::{BlockRef, Class, EventId, LogId, Record, Timestamp};
 use vigil_respond::limits::INCIDENT_DAYS_MAX;
 
@@ -13,9 +13,12 @@ use super::Detector;
 use super::episodes::{EpisodeBuilder, FindingsRecord, read};
 use super::own_progress::OwnProgress;
 use crate::alerts::findings::received;
-use crate::base::class_reader::{ClassReader, DAY_MS};
+use crate::base::class_reader::{ClassReader, DAY_MS, sealed};
 use crate::crdt::signed_bodies::ColdReads;
 use crate::index::reader::{Body, Reading, Want};
+
+/// Of a log without a cursor, the blocks of this last time are evaluated. Detection writes its first cursor far sooner.
+const UNMARKED_MS_MAX: i64 = 15 * 60_000;
 
 impl Detector {
     /// Loads the findings from the log, then evaluates the events that the previous process left unprocessed.
@@ -28,29 +31,36 @@ impl Detector {
         let mut own = OwnProgress::default();
         // Block seq and local sequence number of each cursor in the current log.
         let mut cursors: Vec<(u64, u64)> = Vec::new();
+        // Whether the findings have reached the last day, whose historical incidents are still listed.
+        let mut is_recent = false;
         let episode_builder = &mut self.episode_builder;
-        let mut restore = |local_seq, id: EventId, record: &Record<'_>| match read(id, record, &log.node, &control) {
-            Some(FindingsRecord::Finding(finding)) => episode_builder.replay_finding(&finding, &control, now),
-            Some(FindingsRecord::Partial(partial)) => {
-                episode_builder.add_partial(&partial, &control);
-                if id.log.node == log.node {
-                    own.add_partial(partial);
+        let mut restore = |local_seq, id: EventId, record: &Record<'_>| {
+            is_recent |= (now.plus_millis(-DAY_MS)..=now).contains(&record.time());
+            match read(id, record, &log.node, &control) {
+                Some(FindingsRecord::Finding(finding)) => episode_builder.replay_finding(&finding, &control, now),
+                Some(FindingsRecord::Partial(partial)) => {
+                    episode_builder.add_partial(&partial, &control);
+                    if is_recent {
+                        episode_builder.note_arrival(&partial);
+                    }
+                    if id.log.node == log.node {
+                        own.add_partial(partial);
+                    }
                 }
-            }
-            Some(FindingsRecord::Cursor(cursor)) if id.log.node == log.node => {
-                own.add_cursor(&cursor);
-                if id.log == log {
-                    cursors.push((id.seq, local_seq));
+                Some(FindingsRecord::Cursor(cursor)) if id.log.node == log.node => {
+                    own.add_cursor(&cursor);
+                    if id.log == log {
+                        cursors.push((id.seq, local_seq));
+                    }
                 }
+                Some(FindingsRecord::Cursor(_)) | None => {}
             }
-            Some(FindingsRecord::Cursor(_)) | None => {}
         };
         self.findings = ClassReader::replay(Class::Findings, &*self.context.store, 1..=durable, from, &mut restore)?;
         let next = own.next(&log);
         let passed = cursors.into_iter().filter(|(seq, _)| *seq < next).map(|(_, local_seq)| local_seq);
         self.seen = passed.fold(self.seen, u64::max);
-        self.finish_earlier_logs(&own, now);
-        Ok(())
+        self.finish_earlier_logs(&own, now)
     }
 
     /// Loads the findings that are relevant to these rules, and returns the reader of the later ones.
@@ -72,34 +82,52 @@ impl Detector {
     }
 
     /// Events ingested just before the previous process ended may not have been evaluated.
-    fn finish_earlier_logs(&mut self, own: &OwnProgress, now: Timestamp) {
+    fn finish_earlier_logs(&mut self, own: &OwnProgress, now: Timestamp) -> Result<(), StoreError> {
         let store = self.context.store.clone();
         let current = self.context.log;
         for head in store.log_heads().into_iter().filter(|head| head.log.node == current.node && head.log != current) {
-            let next = own.next(&head.log);
-            // No cursor means that no rules were enabled then, and rules never apply retroactively.
-            if next == 0 || next > head.seq {
+            let next = match own.next(&head.log) {
+                0 => self.first_without_cursor(&head, now),
+                next => next,
+            };
+            if next > head.seq {
                 continue;
             }
-            let counts = own.resume(head.log, &self.evaluator.active().rules);
+            let counts = own.resume(head.log, next, &self.evaluator.active().rules);
             self.evaluator.switch_log(head.log, counts, next);
-            self.evaluate_blocks(head.log, next..head.seq + 1, now);
+            self.evaluate_blocks(head.log, next..head.seq + 1, now)?;
             self.evaluator.finish(now, &mut self.outbox);
         }
         // After a panic, the current log is also partly evaluated.
-        let counts = own.resume(current, &self.evaluator.active().rules);
+        let counts = own.resume(current, own.next(&current), &self.evaluator.active().rules);
         self.evaluator.switch_log(current, counts, own.next(&current));
+        Ok(())
+    }
+
+    /// Returns the first block to evaluate of a log whose process ended before it wrote a cursor. Rules never apply to
+    /// events from before they were enabled.
+    fn first_without_cursor(&self, head: &LogHead, now: Timestamp) -> u64 {
+        let active = self.evaluator.active();
+        // Otherwise it may have had a cursor, which is deleted or too old to be read.
+        let has_all_findings = head.dropped_seqs(Class::Findings).is_empty();
+        let Some(enabled) = active.since.filter(|_| has_all_findings && !active.rules.is_empty()) else {
+            return head.seq + 1;
+        };
+        let oldest = now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS);
+        let from = enabled.max(oldest).max(head.sealed.time().plus_millis(-UNMARKED_MS_MAX));
+        let is_due = |seq: &u64| sealed(&*self.context.store, BlockRef { log: head.number, seq: *seq }) >= Some(from);
+        (0..=head.seq).rev().take_while(is_due).last().unwrap_or(head.seq + 1)
     }
 
     /// Evaluates blocks of this node, also those that it has handed to other members since.
     ///
     /// It waits neither for a holder to return nor for cold storage, because that would delay all other alerts.
-    pub(super) fn evaluate_blocks(&mut self, log: LogId, seqs: Range<u64>, now: Timestamp) {
+    pub(super) fn evaluate_blocks(&mut self, log: LogId, seqs: Range<u64>, now: Timestamp) -> Result<(), StoreError> {
         let Detector { context, evaluator, outbox, .. } = self;
         if seqs.is_empty() || evaluator.active().rules.is_empty() {
-            return;
+            return Ok(());
         }
-        let Some(number) = context.store.log_number(&log) else { return };
+        let Some(number) = context.store.log_number(&log) else { return Ok(()) };
         let site = context.members.name(&log.node);
         let supervisor = context.reader.supervise();
         let mut reading = Reading::new(&context.reader, Class::Logs, Want::All, ColdReads::Never, &supervisor);
@@ -113,12 +141,24 @@ impl Detector {
                     evaluator.take(&batch, &site, received, outbox);
                 }
                 Ok(Body::None | Body::Absent(Absence::Expired | Absence::Erased)) => {}
-                Ok(Body::Absent(absence)) => *unread_by_reason.entry(absence.to_string()).or_default() += 1,
+                Ok(Body::Absent(absence)) => {
+                    #[expect(
+                        clippy::disallowed_methods,
+                        reason = "the reader does not tell damage from a passing error"
+                    )]
+                    if let Err(error @ StoreError::Io(_)) =
+                        context.store.body(BlockRef { log: number, seq }, Class::Logs)
+                    {
+                        return Err(error);
+                    }
+                    *unread_by_reason.entry(absence.to_string()).or_default() += 1;
+                }
                 Err(error) => *unread_by_reason.entry(error.to_string()).or_default() += 1,
             }
         }
         for (reason, blocks) in unread_by_reason {
             tracing::error!(%log, blocks, reason, "rules are not evaluated on events that cannot be read");
         }
+        Ok(())
     }
 }

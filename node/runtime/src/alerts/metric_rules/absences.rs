@@ -8,10 +8,10 @@ use vigil_index::Supervisor;
 use vigil_metrics::index::IndexReader;
 use vigil_metrics::index::loan::BorrowingReader;
 use vigil_metrics::query::TimeSpan;
-use vigil_metrics::rules::{Doubt, Doubts, Rule, abandoned_series};
+use vigil_metrics::rules::{Doubt, Doubts, abandoned_series};
 use vigil_metrics::span_series;
 use vigil_model::{BlockRef, Class, NodeId, ranges};
-use vigil_promql::{LabelSet, METRIC_NAME, StorageError};
+use vigil_promql::{Distortion, LabelNames, LabelSet, METRIC_NAME, Query, StorageError};
 
 use super::MetricRules;
 use crate::index::promql::IncompleteMember;
@@ -71,7 +71,7 @@ impl Absences {
             members.push((absence.clone(), reader_of(shared, node).await));
         }
         let groups = shared.active_groups();
-        let derived = groups.iter().flat_map(|group| &group.rules).flat_map(Rule::outputs).map(str::to_owned).collect();
+        let derived = groups.iter().flat_map(|group| group.outputs()).map(str::to_owned).collect();
         Some(MissingSeries {
             queries: shared.queries.clone(),
             time,
@@ -123,26 +123,49 @@ impl MissingSeries {
         self.members.iter().any(|(absence, _)| absence.is_unseen)
     }
 
-    /// Returns the results of a rule that the missing series can influence. It may block.
-    pub(super) fn doubts(&self, rule: &Rule, supervisor: &Supervisor) -> Result<Doubts, StorageError> {
+    /// Whether a connected member has data that this node does not replicate. This node would contradict it if it
+    /// decided on what is at hand.
+    pub(super) fn has_better_informed_peer(&self) -> bool {
+        let Queries { node, members, rows, .. } = &*self.queries;
+        let has_more = |peer: &NodeId| {
+            let has_more_spans =
+                self.of_spans.contains(&members.name(peer)) && !rows.interest.follows(node, peer).has(Class::Traces);
+            has_more_spans || self.members.iter().any(|(absence, _)| absence.node == *peer && absence.is_unseen)
+        };
+        members.snapshot().full_members().any(|peer| peer != node && rows.is_reachable(peer) && has_more(peer))
+    }
+
+    /// Names the members that are out of reach.
+    pub(super) fn caveat(&self) -> Option<String> {
+        let absent = self.members.iter().filter(|(absence, _)| absence.last_missing == self.time);
+        let names: Vec<&str> = absent.map(|(absence, _)| absence.name.as_str()).collect();
+        (!names.is_empty()).then(|| format!("missing data: this node may lack new series of {}", names.join(", ")))
+    }
+
+    /// Returns the results of a query that the missing series can influence. It may block.
+    pub(super) fn doubts(
+        &self,
+        query: &Query,
+        inherited: &LabelNames,
+        supervisor: &Supervisor,
+    ) -> Result<Doubts, StorageError> {
         let elsewhere = Elsewhere::new(&self.queries, Class::Metrics, supervisor)?;
         let lenders = |author| Lenders { queries: &self.queries, elsewhere: &elsewhere, supervisor, author };
         let all = BorrowingReader { own: self.all.clone(), lender: &lenders(None) };
         let mut doubts = Doubts::default();
-        let inherited = rule.inherited_labels();
         let is_derived = |labels: &LabelSet| labels.get(METRIC_NAME).is_some_and(|name| self.derived.contains(name));
-        for dependency in rule.expr.dependencies() {
+        for dependency in query.dependencies() {
             // Any member may hold spans of any service.
             if !self.of_spans.is_empty() && span_series::is_selected_by(dependency.matchers) {
                 let reason = format!("missing data: this node lacks spans of {}", self.of_spans.join(", "));
-                doubts.insert(Doubt::of_everything(reason, self.time));
+                doubts.add(&Doubt::of_everything(reason, self.time), Distortion::UNDERCOUNTED, &dependency, inherited);
             }
             for (absence, reader) in &self.members {
                 let reason = format!("missing data: this node lacks samples of {}", absence.name);
                 if absence.is_unseen
                     && let Some(doubt) = Doubt::of_unseen_series(&dependency, reason.clone(), self.time)
                 {
-                    doubts.insert(doubt);
+                    doubts.add(&doubt, Distortion::INCOMPLETE, &dependency, inherited);
                 }
                 let Some(start) = absence.cut_off else { continue };
                 // Once it is back, its own new samples show that a series goes on.
@@ -150,7 +173,7 @@ impl MissingSeries {
                 let member = BorrowingReader { own: reader.clone(), lender: &lenders(Some(absence.node)) };
                 let mut series = abandoned_series(&member, &all, &dependency, TimeSpan { start, end }, self.time)?;
                 series.retain(|labels| !is_derived(labels));
-                doubts.add(&Doubt::of_series(series, reason, self.time), &dependency, &inherited);
+                doubts.add(&Doubt::of_series(series, reason, self.time), Distortion::STOPPED, &dependency, inherited);
             }
         }
         Ok(doubts)

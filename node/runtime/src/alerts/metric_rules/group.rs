@@ -12,6 +12,7 @@ use vigil_model::{GroupKey, NodeId};
 
 use super::MetricRules;
 use super::absences::Absences;
+use super::doubting::Lack;
 use super::round::Round;
 use crate::base::clock;
 
@@ -25,6 +26,7 @@ pub(super) struct RuleState {
     pub(super) output: Output,
     /// The first time for which a recording rule has left series unwritten.
     pub(super) withheld_since: Option<i64>,
+    pub(super) lack: Lack,
 }
 
 /// Evaluates the latest version of a group until there are no more versions.
@@ -100,6 +102,7 @@ async fn retire(shared: &MetricRules, gone: BTreeMap<GroupKey, RuleState>, time:
         state.output.end(time, &mut samples);
         shared.outcomes.lock().remove(&identity);
         shared.withheld.lock().remove(&identity);
+        shared.unstored.lock().remove(&identity);
     }
     if !samples.floats.is_empty()
         && let Err(refusal) = shared.series.write(samples).await

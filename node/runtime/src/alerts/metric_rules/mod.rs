@@ -4,6 +4,7 @@
 //! ([`reporter`]), from which the notifying worker makes incidents.
 
 mod absences;
+pub(super) mod doubting;
 mod group;
 pub(super) mod received;
 pub(crate) mod reporter;
@@ -19,10 +20,11 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use vigil_backend::{Boxed, MetricRuleBackend, MetricRuleGroup, Metrics, Status};
 use vigil_crdt::PlacedBlock;
-use vigil_metrics::rules::{Doubts, Group};
+use vigil_metrics::rules::{Group, UnstoredSeries};
 use vigil_model::{GroupKey, LogId, Timestamp};
 use vigil_node::Refusal;
 
+use self::doubting::Withheld;
 use self::reporter::Reporter;
 use self::status::Outcome;
 use super::rules::Rules;
@@ -48,7 +50,9 @@ pub(crate) struct MetricRules {
     /// Of the last evaluation, by the identity of the rule.
     outcomes: Mutex<BTreeMap<GroupKey, Outcome>>,
     /// The series that each rule has left unwritten, which rules that read them must doubt too.
-    withheld: Mutex<BTreeMap<GroupKey, Arc<Doubts>>>,
+    withheld: Mutex<BTreeMap<GroupKey, Arc<Withheld>>>,
+    /// What recording rules have made of the data at hand instead, for the rules that read them.
+    unstored: Mutex<BTreeMap<GroupKey, Arc<UnstoredSeries>>>,
     evaluations: AtomicU64,
     missed_rounds: AtomicU64,
 }
@@ -72,6 +76,7 @@ impl MetricRules {
             turns: Semaphore::new(RULE_GROUPS_AT_ONCE_MAX),
             outcomes: Mutex::default(),
             withheld: Mutex::default(),
+            unstored: Mutex::default(),
             evaluations: AtomicU64::new(0),
             missed_rounds: AtomicU64::new(0),
         })

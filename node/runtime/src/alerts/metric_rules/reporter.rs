@@ -1,11 +1,15 @@
 //! Writes the events and findings that say that alerts fire or have ended.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use vigil_model::limits::{BODY_BYTES_MAX, SUBMISSION_RECORDS_MAX};
-use vigil_model::{Class, EventId, RecordBuilder, Records, Timestamp};
+use vigil_model::{Class, EventId, GroupKey, RecordBuilder, Records, Timestamp};
 use vigil_node::Refusal;
-use vigil_respond::alerts::{AlertBook, AlertDetails, AlertReport, truncated};
+use vigil_respond::alerts::{
+    AlertBook, AlertChange, AlertDetails, AlertKey, AlertReport, AlertSource, Standing, truncated,
+};
 
 use crate::alerts::state::AlertState;
 use crate::base::clock;
@@ -14,6 +18,18 @@ use crate::base::writing::admin::Admin;
 
 /// Bytes of a label's value in an alert that would otherwise not fit in an event.
 const SHORT_LABEL_BYTES: usize = 128;
+
+/// For how long a report is not contradicted by a source whose nodes do not evaluate the same data at the same instant.
+pub(crate) const SETTLING: Duration = Duration::from_secs(3);
+
+/// What one evaluation of a source has found.
+pub(crate) struct Findings {
+    pub(crate) source: AlertSource,
+    pub(crate) at: Timestamp,
+    pub(crate) changes: Vec<(AlertKey, AlertChange)>,
+    /// The labels of the alerts about which it could not decide.
+    pub(crate) unknown: BTreeSet<GroupKey>,
+}
 
 #[derive(Clone)]
 pub(crate) struct Reporter {
@@ -31,8 +47,22 @@ impl Reporter {
         blocking(move || work(&mut state.book.lock())).await.map_err(|error| Refusal::Store(error.to_string()))
     }
 
+    /// Returns what the cluster has reported about the alerts of a source.
+    pub(crate) async fn standings(&self, source: AlertSource) -> Result<BTreeMap<AlertKey, Standing>, Refusal> {
+        self.with_book(move |book| book.of_source(source).map(|(key, standing)| (key.clone(), standing)).collect())
+            .await
+    }
+
+    pub(crate) async fn write(&self, Findings { source, at, changes, unknown }: Findings) -> Result<(), Refusal> {
+        self.with_book(move |book| book.note_evaluation(source, &unknown, at)).await?;
+        let firing: Vec<_> = changes.iter().filter_map(|(_, change)| change.details()).collect();
+        let mut events = self.write_events(&firing, at).await?.into_iter();
+        let reports = changes.into_iter().filter_map(|(key, change)| change.report(key, at, &mut events)).collect();
+        self.write_reports(reports).await
+    }
+
     /// Writes an event for each alert, and returns their ids in the same order.
-    pub(crate) async fn write_events(&self, alerts: &[&AlertDetails], at: Timestamp) -> Result<Vec<EventId>, Refusal> {
+    async fn write_events(&self, alerts: &[&AlertDetails], at: Timestamp) -> Result<Vec<EventId>, Refusal> {
         let event = |details: &&AlertDetails| {
             record(at, |fields| details.write(fields))
                 .or_else(|_| record(at, |fields| shortened(details).write(fields)))

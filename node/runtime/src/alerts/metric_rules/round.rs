@@ -9,22 +9,23 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
-use vigil_backend::{MetricRuleHealth, PromqlBackend, PromqlFailure, requester};
+use vigil_backend::{MetricRuleHealth, PromqlFailure, requester};
 use vigil_index::Requester;
-use vigil_metrics::Samples;
-use vigil_metrics::query::SeriesScope;
 use vigil_metrics::rules::{
-    ALERTS_FOR_STATE, AlertChange, Alerting, AnomalyQueries, Doubt, Doubts, Evaluation, Group, ORIGIN, RECEIPT,
-    ResultError, Rule, add_series,
+    ALERTS_FOR_STATE, Alerting, AnomalyQueries, Doubt, Doubts, Evaluation, Group, ORIGIN, RECEIPT, ResultError, Rule,
+    add_series,
 };
+use vigil_metrics::{Samples, span_series};
 use vigil_model::{GroupKey, Timestamp};
 use vigil_node::Refusal;
-use vigil_promql::{Answer, LabelSet, METRIC_NAME, Options, Query, QueryResult, Series, StorageError, Times, Value};
-use vigil_respond::alerts::{AlertKey, AlertReport, AlertSource, ReportedState};
+use vigil_promql::{Answer, Distortion, LabelSet, METRIC_NAME, Query, QueryResult, Series, StorageError, Times, Value};
+use vigil_respond::alerts::{AlertKey, AlertSource};
 
 use super::MetricRules;
 use super::absences::{Absences, MissingSeries};
+use super::doubting::Withheld;
 use super::group::RuleState;
+use super::reporter::Findings;
 use super::status::Outcome;
 use crate::base::clock;
 use crate::base::limits::{RULE_BACKFILL_STEPS_MAX, RULE_QUERY_TIME_MAX};
@@ -34,7 +35,7 @@ use crate::base::task::{TaskError, blocking};
 const STARTING_MS: i64 = 2 * 60_000;
 
 #[derive(Debug, thiserror::Error)]
-enum RuleError {
+pub(super) enum RuleError {
     #[error(transparent)]
     Query(#[from] PromqlFailure),
     #[error("the query took longer than {} s", RULE_QUERY_TIME_MAX.as_secs())]
@@ -52,12 +53,12 @@ enum RuleError {
 }
 
 pub(super) struct Round<'a> {
-    shared: &'a MetricRules,
-    group: &'a Arc<Group>,
+    pub(super) shared: &'a MetricRules,
+    pub(super) group: &'a Arc<Group>,
     instant: i64,
     /// The time of its queries and samples.
-    time: i64,
-    missing: Option<Arc<MissingSeries>>,
+    pub(super) time: i64,
+    pub(super) missing: Option<Arc<MissingSeries>>,
     /// When the alerts began that were active before this task was.
     restored: BTreeMap<LabelSet, i64>,
     /// Whether another node has written the series of this round.
@@ -71,7 +72,7 @@ pub(super) struct Round<'a> {
 
 struct Evaluated<'a> {
     rule: &'a Rule,
-    doubts: Doubts,
+    withheld: Withheld,
     outcome: Outcome,
 }
 
@@ -125,7 +126,13 @@ impl<'a> Round<'a> {
             }
             self.shared.evaluations.fetch_add(1, Ordering::Relaxed);
             self.is_complete &= outcome.health == MetricRuleHealth::Ok;
-            self.unwritten.push(Evaluated { rule, doubts, outcome });
+            outcome.is_left_to_others = !doubts.is_empty() && self.is_left_to_others();
+            // The series of alerts that are unknown are left out.
+            let distortion = match rule.alerting {
+                Some(_) => Some(Distortion::INCOMPLETE),
+                None => state.lack.distortion(rule, &doubts, self.time),
+            };
+            self.unwritten.push(Evaluated { rule, withheld: Withheld { doubts, distortion }, outcome });
         }
         if self.is_complete && !self.is_recorded {
             add_series(&self.receipt(), &mut self.samples);
@@ -146,19 +153,31 @@ impl<'a> Round<'a> {
             let group = group.clone();
             let supervisor = self.shared.queries.memory.supervise(Requester::Rules);
             let _cancel = supervisor.stop_on_drop();
-            let found = blocking(move || missing.doubts(&group.rules[position], &supervisor));
+            let found = blocking(move || {
+                let rule = &group.rules[position];
+                missing.doubts(&rule.expr, &rule.inherited_labels(), &supervisor)
+            });
             *doubts = tokio::time::timeout(RULE_QUERY_TIME_MAX, found).await.map_err(|_| RuleError::Timeout)???;
         }
         self.inherit_doubts(rule, doubts);
         let answer = self.query(rule.expr.clone(), Times::At(self.time)).await?;
         for warning in answer.storage_warnings {
-            doubts.insert(Doubt::of_everything(warning, self.time));
+            let doubt = Doubt::of_everything(warning, self.time);
+            for dependency in rule.expr.dependencies() {
+                let is_of_spans = span_series::is_selected_by(dependency.matchers);
+                let distortion = if is_of_spans { Distortion::UNDERCOUNTED } else { Distortion::INCOMPLETE };
+                doubts.add(&doubt, distortion, &dependency, &rule.inherited_labels());
+            }
         }
+        state.lack.note(doubts, self.time);
         let results = group.results(answer.result, self.time)?;
         let series = if let Some(alerting) = &rule.alerting {
             self.alert(rule, alerting, state, &results, doubts).await?;
             state.alerts.series(self.time)
         } else {
+            if !doubts.is_empty() {
+                self.keep_unstored(rule, &results, doubts)?;
+            }
             rule.recorded(results, doubts)?
         };
         let mut discarded = Samples::default();
@@ -174,36 +193,10 @@ impl<'a> Round<'a> {
         if !doubts.is_empty() {
             state.withheld_since.get_or_insert(self.time);
         } else if let Some(since) = state.withheld_since.take() {
+            self.shared.unstored.lock().remove(&rule.identity);
             self.backfill(rule, since).await?;
         }
         Ok(())
-    }
-
-    /// Adds the doubts about the series that `rule` reads and other rules have left unwritten.
-    fn inherit_doubts(&self, rule: &Rule, doubts: &mut Doubts) {
-        let withheld = self.shared.withheld.lock().clone();
-        if self.missing.is_none() && withheld.values().all(|doubts| doubts.is_empty()) {
-            return;
-        }
-        let mut unevaluated = Doubts::default();
-        if self.missing.is_some() {
-            let reason = "a rule that it reads has not been evaluated yet".to_owned();
-            unevaluated.insert(Doubt::of_everything(reason, self.time));
-        }
-        let dependencies = rule.expr.dependencies();
-        let inherited = rule.inherited_labels();
-        for group in self.shared.active_groups().iter() {
-            // Rules that read each other would otherwise keep a doubt alive for ever.
-            let oldest = self.time - group.offset_ms - 2 * group.interval_ms;
-            let is_current = |doubt: &&Doubt| self.missing.is_some() || doubt.observed >= oldest;
-            for writer in group.rules.iter().filter(|writer| writer.identity != rule.identity) {
-                let upstream = withheld.get(&writer.identity).map_or(&unevaluated, Arc::as_ref);
-                for dependency in &dependencies {
-                    let read = writer.outputs().into_iter().flat_map(|metric| upstream.for_reader(metric, dependency));
-                    read.filter(is_current).for_each(|doubt| doubts.add(doubt, dependency, &inherited));
-                }
-            }
-        }
     }
 
     async fn alert(
@@ -216,9 +209,9 @@ impl<'a> Round<'a> {
     ) -> Result<(), RuleError> {
         let reporter = &self.shared.reporter;
         let source = AlertSource::Rule(rule.identity);
-        let reported = reporter.with_book(move |book| {
-            book.of_source(source).map(|(key, standing)| (key.labels, standing)).collect::<BTreeMap<_, _>>()
-        });
+        let at_hand = self.at_hand(rule, results, doubts, &state.lack).await?;
+        let missing_members =
+            self.missing.as_ref().filter(|_| !rule.is_per_target()).and_then(|missing| missing.caveat());
         let is_starting = clock::now() < self.shared.started.plus_millis(STARTING_MS);
         let observations = if results.is_empty() { None } else { self.observations(rule).await };
         let evaluation = Evaluation {
@@ -226,7 +219,9 @@ impl<'a> Round<'a> {
             instant: self.instant,
             results,
             doubts,
-            reported: &reported.await?,
+            at_hand: at_hand.as_ref(),
+            missing_members: missing_members.as_deref(),
+            reported: &reporter.standings(source).await?.into_iter().map(|(key, it)| (key.labels, it)).collect(),
             restored: &self.restored,
             may_lack_series: is_starting || self.missing.as_ref().is_some_and(|missing| missing.has_unseen()),
         };
@@ -234,21 +229,9 @@ impl<'a> Round<'a> {
         let changes = tokio::task::block_in_place(|| state.alerts.advance(rule, alerting, &evaluation))?;
 
         let at = Timestamp::from_millis(self.instant);
-        let key = |labels: &GroupKey| AlertKey::new(source, &self.group.file, &rule.name, *labels);
-        let firing: Vec<_> = changes.iter().filter_map(AlertChange::details).collect();
-        let mut events = reporter.write_events(&firing, at).await?.into_iter();
-        let reports = changes.iter().filter_map(|change| match change {
-            AlertChange::Firing { labels, since, details } => {
-                let state =
-                    ReportedState::Firing { event: events.next()?, severity: details.severity(), expires: None };
-                Some(AlertReport { key: key(labels), since: *since, at, state })
-            }
-            AlertChange::Resolved { labels, since } => {
-                Some(AlertReport { key: key(labels), since: *since, at, state: ReportedState::Resolved { ended: at } })
-            }
-        });
-        let reports = reports.collect();
-        Ok(reporter.write_reports(reports).await?)
+        let key = |labels| AlertKey::new(source, &self.group.file, &rule.name, labels);
+        let changes = changes.into_iter().map(|(labels, change)| (key(labels), change)).collect();
+        Ok(reporter.write(Findings { source, at, changes, unknown: state.alerts.unknown() }).await?)
     }
 
     /// Returns the progress of a rule about anomalies that cannot judge any series yet.
@@ -284,12 +267,12 @@ impl<'a> Round<'a> {
     async fn write(&mut self) {
         let written = self.write_samples().await;
         self.is_complete &= written.is_ok();
-        for Evaluated { rule, doubts, mut outcome } in self.unwritten.drain(..) {
+        for Evaluated { rule, withheld, mut outcome } in self.unwritten.drain(..) {
             if let Err(error) = &written {
                 outcome.fail(error);
             }
             let health = outcome.health;
-            self.shared.withheld.lock().insert(rule.identity, Arc::new(doubts));
+            self.shared.withheld.lock().insert(rule.identity, Arc::new(withheld));
             let before = self.shared.outcomes.lock().insert(rule.identity, outcome);
             // The reason may quote labels, so it is left to the API.
             if before.map_or(MetricRuleHealth::Ok, |before| before.health) != health {
@@ -313,8 +296,9 @@ impl<'a> Round<'a> {
         report.refusal.map_or(Ok(()), |refusal| Err(RuleError::SeriesRefused(refusal)))
     }
 
-    async fn query(&self, query: Query, times: Times) -> Result<Answer, RuleError> {
-        let read = self.shared.promql.evaluate(SeriesScope::unlimited(), query, times, Options::default());
+    pub(super) async fn query(&self, query: Query, times: Times) -> Result<Answer, RuleError> {
+        let unstored = self.shared.unstored.lock().values().cloned().collect();
+        let read = self.shared.promql.evaluate_rule(query, times, unstored);
         let read = requester::scope(Requester::Rules, read);
         Ok(tokio::time::timeout(RULE_QUERY_TIME_MAX, read).await.map_err(|_| RuleError::Timeout)??.value)
     }

@@ -12,15 +12,24 @@ use vigil_model::Timestamp;
 use vigil_promql::Value;
 
 use super::MetricRules;
+use crate::alerts::rule_health::{Evaluator, Trouble};
+use crate::base::clock;
 
 /// How Prometheus writes the time of what has not happened.
 const NEVER: &str = "0001-01-01T00:00:00Z";
+
+/// A rule is late if an evaluation ends this long after the next was due.
+const DELAY_MS_MAX: i64 = 10_000;
 
 /// The last evaluation of a rule.
 #[derive(Default)]
 pub(super) struct Outcome {
     pub(super) health: MetricRuleHealth,
     pub(super) learning: Option<String>,
+    /// Whether this node lacks samples by design, and a connected member has them.
+    pub(super) is_left_to_others: bool,
+    /// Milliseconds from the instant to the end of the evaluation.
+    delay_ms: i64,
     /// Why it is not healthy.
     reason: String,
     instant: Option<i64>,
@@ -35,9 +44,22 @@ impl Outcome {
             reason: doubts.reasons().into_iter().collect::<Vec<_>>().join("; "),
             instant: Some(instant),
             learning: None,
+            is_left_to_others: false,
+            delay_ms: clock::now().millis() - instant,
             took,
             alerts: alerts.alerts().map(alert_status).collect(),
         }
+    }
+
+    fn troubles(&self, group: &Group) -> impl Iterator<Item = Trouble> {
+        let overdue_ms = self.instant.map_or(0, |instant| clock::now().millis() - instant - group.interval_ms);
+        let is_late = self.delay_ms.max(overdue_ms) > group.interval_ms + DELAY_MS_MAX;
+        let of_health = match self.health {
+            MetricRuleHealth::Err => Some(Trouble::Failing),
+            MetricRuleHealth::Unknown if !self.is_left_to_others => Some(Trouble::Unknown),
+            _ => None,
+        };
+        of_health.into_iter().chain(is_late.then_some(Trouble::Late))
     }
 
     pub(super) fn fail(&mut self, error: &dyn Display) {
@@ -65,6 +87,20 @@ impl MetricRules {
             }
         };
         groups.iter().map(|group| status(group)).collect()
+    }
+
+    /// Notes the troubles of the metric rules, and reports those of all rules.
+    pub(super) fn report_health(&self) {
+        let groups = self.active_groups();
+        let outcomes = self.outcomes.lock();
+        let rules = groups.iter().flat_map(|group| group.rules.iter().map(move |rule| (group, rule)));
+        let troubles = rules.flat_map(|(group, rule)| {
+            let of_rule = outcomes.get(&rule.identity).into_iter().flat_map(|outcome| outcome.troubles(group));
+            of_rule.map(|trouble| (trouble, format!("{}/{}", group.file, rule.name)))
+        });
+        let rule_health = &self.reporter.state.rule_health;
+        rule_health.note(Evaluator::MetricRules, troubles);
+        rule_health.report(&self.queries.shared.health);
     }
 
     fn count(&self, health: MetricRuleHealth) -> usize {
@@ -104,8 +140,8 @@ impl MetricRules {
 fn rule_status(rule: &Rule, outcome: &Outcome) -> MetricRule {
     let kind = rule.alerting.as_ref().map_or(MetricRuleKind::Recording, |alerting| MetricRuleKind::Alerting {
         state: outcome.alerts.iter().map(|alert| alert.state).max().unwrap_or(MetricAlertState::Inactive),
-        duration: seconds(alerting.pending_ms),
-        keep_firing_for: seconds(alerting.keep_firing_ms),
+        duration: alerting.timing.pending.as_secs_f64(),
+        keep_firing_for: alerting.timing.keep_firing.as_secs_f64(),
         annotations: alerting.annotations.clone(),
         alerts: outcome.alerts.clone(),
     });
@@ -126,11 +162,11 @@ fn alert_status(alert: &ActiveAlert) -> MetricAlert {
     MetricAlert {
         labels: alert.labels.clone(),
         annotations: alert.annotations.clone(),
-        state: if alert.is_firing { MetricAlertState::Firing } else { MetricAlertState::Pending },
-        active_at: time_text(alert.since),
-        keep_firing_since: alert.kept_since.map(time_text),
+        state: if alert.is_firing() { MetricAlertState::Firing } else { MetricAlertState::Pending },
+        active_at: alert.since().to_string(),
+        keep_firing_since: alert.lifecycle.open().and_then(|open| open.clear_since).map(|since| since.to_string()),
         value: Value::Float(alert.value).to_string(),
-        unknown: alert.is_unknown,
+        unknown: alert.lifecycle.is_unknown,
     }
 }
 

@@ -6,9 +6,13 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::sync::watch;
-use vigil_metrics::rules::{Group, REPEAT_EVERY_MS};
+use vigil_lifecycle::{Condition, Lifecycle, Timing};
+use vigil_metrics::rules::Group;
 use vigil_model::{GroupKey, NodeId, Timestamp};
-use vigil_respond::alerts::{AlertBook, AlertKey, AlertReport, AlertSource, ReportedState, Standing};
+use vigil_respond::Case;
+use vigil_respond::alerts::{
+    AlertBook, AlertDetails, AlertKey, AlertReport, AlertSource, Observation, REPEAT_EVERY, Standing,
+};
 
 use super::{MetricRules, group};
 use crate::alerts::rules::ActiveRules;
@@ -44,6 +48,7 @@ struct Sweep {
     started: Timestamp,
     enabled: BTreeSet<GroupKey>,
     retiring: BTreeSet<GroupKey>,
+    received: Timing,
 }
 
 pub(super) fn start(shared: Arc<MetricRules>, tasks: &Tasks) {
@@ -72,6 +77,7 @@ impl Worker for Supervisor {
             return Ok(Next::After(LOADING_PAUSE));
         }
         self.restart_failed_tasks();
+        self.shared.report_health();
         self.sweep().await;
         Ok(Next::Poll(SWEEP_EVERY))
     }
@@ -131,6 +137,7 @@ impl Supervisor {
             started: self.shared.started,
             enabled: self.enabled.clone(),
             retiring: self.retiring.keys().copied().collect(),
+            received: self.shared.reporter.state.alerting.routing().settings.received,
         };
         let reporter = &self.shared.reporter;
         let swept = async { reporter.write_reports(reporter.with_book(move |book| sweep.run(book)).await?).await };
@@ -149,26 +156,40 @@ fn start_task(shared: &Arc<MetricRules>, group: Arc<Group>) -> watch::Sender<Arc
 impl Sweep {
     fn run(&self, book: &mut AlertBook) -> Vec<AlertReport> {
         book.forget(self.now);
-        let state = ReportedState::Resolved { ended: self.now };
-        let abandoned = book.open().filter(|(key, standing)| self.is_abandoned(key, standing));
-        abandoned.map(|(key, open)| AlertReport { key: key.clone(), since: open.since, at: self.now, state }).collect()
+        let abandoned = book.open().filter(|(key, standing)| self.is_abandoned(key, standing, book));
+        abandoned.filter_map(|(key, standing)| self.clear(key, &standing)).collect()
     }
 
-    fn is_abandoned(&self, key: &AlertKey, standing: &Standing) -> bool {
+    fn clear(&self, key: &AlertKey, standing: &Standing) -> Option<AlertReport> {
+        let observation = Observation {
+            condition: Condition::Clear,
+            at: self.now,
+            timing: &if key.source == AlertSource::Received { self.received } else { Timing::default() },
+            standing: Some(standing),
+            settling: Duration::ZERO,
+            has_new_details: false,
+        };
+        let change = observation.apply(&mut Lifecycle::default(), AlertDetails::default)?;
+        change.report(key.clone(), self.now, &mut std::iter::empty())
+    }
+
+    fn is_abandoned(&self, key: &AlertKey, standing: &Standing, book: &AlertBook) -> bool {
         let Some(last) = standing.last_firing.filter(|last| last.at <= self.now) else { return false };
         match key.source {
             // Only the node that its sender talks to can tell silence from a partition.
             AlertSource::Received => {
                 let had_time_to_repeat = last.at >= self.started || self.now >= self.started.plus_millis(RESEND_MS);
                 let has_expired = last.expires.is_some_and(|expires| expires <= self.now);
-                last.event.log.node == self.me && has_expired && had_time_to_repeat
+                last.event.log.node == self.me
+                    && (standing.occurrence.clear_since.is_some() || has_expired && had_time_to_repeat)
             }
             AlertSource::Rule(identity) if self.enabled.contains(&identity) => false,
             // Checks end their own alerts, also after all nodes were stopped for long.
-            AlertSource::Rule(_) if key.rule.starts_with(vigil_uptime::ORIGIN) => false,
+            AlertSource::Rule(_) if key.rule.starts_with(Case::CHECK_ORIGIN) => false,
             // A rule that this node has never seen may be on its way to it, and then other nodes keep reporting.
             AlertSource::Rule(identity) => {
-                self.retiring.contains(&identity) || self.now >= last.at.plus_millis(2 * REPEAT_EVERY_MS)
+                let last_sign = book.last_evaluation(key.source).unwrap_or(self.started).max(standing.last_at);
+                self.retiring.contains(&identity) || self.now >= last_sign.plus(2 * REPEAT_EVERY)
             }
         }
     }

@@ -8,20 +8,23 @@ use crossbeam_channel::TrySendError;
 use tokio::sync::{broadcast, oneshot};
 use vigil_backend::{
     AlertBackend, Boxed, CallbackRequest, CallbackResponse, Change, ClusterFailure, Decision as Ordered, DecisionOrder,
-    DeliveryStatus, DestinationStatus, FailureKind, IncidentFilter, IncidentStatus, IncidentStory, RiskStatus,
-    SilenceOrder, SilenceState, SilenceStatus, fail, find_by_prefix,
+    DeliveryStatus, DestinationStatus, FailureKind, IncidentFilter, IncidentStatus, IncidentStory, MuteStatus,
+    RiskStatus, SilenceOrder, SilenceState, SilenceStatus, fail, find_by_prefix,
 };
 use vigil_model::{Class, Hash, IncidentId, RecordBuilder, Records, Severity, SilenceId, Timestamp};
-use vigil_respond::{Action, ActionKind, Case, Decision, LabelMatcher, Labels, Notifier, Silence};
+use vigil_respond::limits::SILENCES_MAX;
+use vigil_respond::{Action, ActionKind, Case, Decision, LabelMatcher, Labels, Mute, Notifier, Silence};
 
 use super::risks::risks;
-use super::{Call, CallQueue, Responder, responses, test_notification};
+use super::{Call, CallQueue, Responder, mutes, responses, test_notification};
 use crate::alerts::state::AlertState;
+use crate::alerts::uptime::board::Maintenance;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::wait::Attempts;
 use crate::base::writing::admin::{Admin, not_written};
 use crate::base::{clock, wait};
+use crate::crdt::retention::RetentionTracker;
 
 /// How often to check whether the notifying worker has processed a write.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -39,6 +42,8 @@ pub(crate) struct IncidentService {
     pub(crate) state: Arc<AlertState>,
     pub(crate) calls: CallQueue,
     pub(crate) changes: broadcast::Sender<Change>,
+    pub(crate) maintenance: Arc<dyn Maintenance>,
+    pub(crate) retention: Arc<RetentionTracker>,
 }
 
 type Answer<T> = Result<T, ClusterFailure>;
@@ -119,6 +124,13 @@ impl IncidentService {
         find_by_prefix("incident", id, names)
     }
 
+    fn retention_warning(&self, silence: &Silence) -> Option<String> {
+        let deleted = clock::now().plus(self.retention.rules().classes.get(&Class::Findings)?.age?);
+        (deleted < silence.until).then(|| {
+            format!("`retention.findings` deletes this silence at {deleted}; renew it before then, or keep findings for longer")
+        })
+    }
+
     async fn one_silence(&self, id: &str) -> Answer<SilenceStatus> {
         let all = self.all_silences().await?;
         find_by_prefix("silence", id, all.into_iter().map(|silence| (silence.id.clone(), silence)))
@@ -190,7 +202,13 @@ impl AlertBackend for IncidentService {
             let gone = || {
                 fail(FailureKind::NotFound, "unknown_incident", &format!("there is no incident `{id}` any more"), "")
             };
-            service.call(operation).await?.ok_or_else(gone)
+            let mut story = service.call(operation).await?.ok_or_else(gone)?;
+            if let Some(check) =
+                story.incident.labels.get("check").filter(|_| story.incident.rule.starts_with(Case::CHECK_ORIGIN))
+            {
+                story.why.extend(service.maintenance_mutes(Some(check), clock::now()).iter().map(Mute::sentence));
+            }
+            Ok(story)
         })
     }
 
@@ -222,10 +240,27 @@ impl AlertBackend for IncidentService {
         })
     }
 
+    fn mutes(&self) -> Boxed<'static, Answer<Vec<MuteStatus>>> {
+        let service = self.clone();
+        Box::pin(async move {
+            let standing = service.inspect(|notifier| notifier.standing_mutes(clock::now())).await?;
+            Ok(service.maintenance_mutes(None, clock::now()).iter().chain(&standing).map(mutes::status).collect())
+        })
+    }
+
     fn silence(&self, order: SilenceOrder) -> Boxed<'static, Answer<SilenceStatus>> {
         let service = self.clone();
         Box::pin(async move {
             let silence = Silence { tests: tests(&order.tests)?, from: order.from, until: order.until };
+            if service.inspect(|notifier| notifier.memory().silences().is_full(clock::now())).await? {
+                let message = format!("there are already {SILENCES_MAX} active or scheduled silences");
+                return Err(fail(
+                    FailureKind::Invalid,
+                    "too_many_silences",
+                    &message,
+                    "expire some: vigil silence list",
+                ));
+            }
             let made = silence.clone();
             let operation = move |responder: &mut Responder| {
                 responder.notifier.act(&order.by, &order.comment, ActionKind::Silence(made), clock::now())
@@ -233,7 +268,10 @@ impl AlertBackend for IncidentService {
             let action = service.call(operation).await?;
             let id: SilenceId = silence.id(action.at);
             service.act(action).await?;
-            service.one_silence(&id.to_string()).await
+            Ok(SilenceStatus {
+                warning: service.retention_warning(&silence),
+                ..service.one_silence(&id.to_string()).await?
+            })
         })
     }
 
@@ -270,9 +308,9 @@ impl AlertBackend for IncidentService {
     fn route(&self, labels: BTreeMap<String, String>) -> Boxed<'static, Answer<Vec<DestinationStatus>>> {
         let service = self.clone();
         Box::pin(async move {
+            let maintenance = labels.get("check").map(|check| service.maintenance_mutes(Some(check), clock::now()));
             let route = move |responder: &mut Responder| {
-                responder.catch_up();
-                responses::route(&responder.notifier, &labels, clock::now())
+                responses::route(&responder.notifier, labels, maintenance.unwrap_or_default(), clock::now())
             };
             service.call(route).await
         })

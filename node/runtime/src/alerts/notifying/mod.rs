@@ -15,6 +15,7 @@ mod history;
 mod incident_service;
 mod long_silences;
 mod member_problems;
+mod mutes;
 mod paging_service;
 mod queue;
 mod records;

@@ -41,6 +41,11 @@ impl Responder {
             return;
         }
         let before = std::mem::replace(&mut self.erasures, control.erasures().clone());
+        let is_newly_erased = |id: &EventId| control.erasures().contains(id) && !before.contains(id);
+        for kind in self.notifier.memory().silences().ends_to_restate(is_newly_erased, clock::now()) {
+            let action = self.notifier.act("", "", kind, clock::now());
+            self.append(&action);
+        }
         self.forget_destroyed_actions();
         // Other cases keep their labels: the rest of their evidence may have expired since.
         let erasures = control.erasures();

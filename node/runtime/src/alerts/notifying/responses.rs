@@ -12,7 +12,7 @@ use vigil_model::tree::Content;
 use vigil_model::{IncidentId, SilenceId, Timestamp};
 use vigil_respond::alerts::AlertDetails;
 use vigil_respond::{
-    Action, ActionKind, Case, Decision, Destination, Ending, Incident, Labels, Notifier, Recorded, Settings,
+    Action, ActionKind, Case, Decision, Destination, Ending, Incident, Labels, Mute, Notifier, Recorded, Settings,
     SilenceState, State, TimelineEntry,
 };
 
@@ -125,6 +125,7 @@ pub(super) fn status(
         description: incident.case.description.clone(),
         severity: episode.severity.into(),
         state: incident.state.name().into(),
+        phase: incident.phase().map(|phase| phase.name().into()),
         labels: labels.clone(),
         from: episode.from.to_string(),
         to: episode.to.to_string(),
@@ -150,8 +151,7 @@ fn alert(details: &AlertDetails, rule: &str) -> IncidentAlert {
         return IncidentAlert { expr, labels, annotations, file: String::new(), generator_url };
     }
     let origin = rule.split_once('/').map_or(rule, |(file, _)| file);
-    let has_no_file =
-        origin.starts_with(vigil_respond::Case::WORKFLOW_ORIGIN) || origin.starts_with(vigil_uptime::ORIGIN);
+    let has_no_file = origin.starts_with(Case::WORKFLOW_ORIGIN) || origin.starts_with(Case::CHECK_ORIGIN);
     let file = if has_no_file { String::new() } else { origin.to_owned() };
     IncidentAlert { expr, labels, annotations, file, generator_url }
 }
@@ -249,6 +249,7 @@ fn silence(id: SilenceId, known: &SilenceState, now: Timestamp) -> Option<Silenc
         comment: made.note.clone(),
         changed: ended.map_or(made.at, |ended| ended.at.max(made.at)).to_string(),
         expired_by: ended.map(|ended| ended.by.clone()),
+        warning: None,
     })
 }
 
@@ -262,14 +263,23 @@ pub(super) fn receivers(settings: &Settings) -> BTreeMap<String, Vec<String>> {
 }
 
 /// Returns the receivers that would be notified of an incident with these labels.
-pub(super) fn route(notifier: &Notifier, labels: &Labels, now: Timestamp) -> Vec<DestinationStatus> {
+pub(super) fn route(
+    notifier: &Notifier,
+    labels: Labels,
+    maintenance: Vec<Mute>,
+    now: Timestamp,
+) -> Vec<DestinationStatus> {
     let settings = notifier.settings();
     let shown = |to: Destination| DestinationStatus {
         receiver: to.receiver,
         policy: to.policy,
         route: settings.routes[to.route].tests.iter().map(ToString::to_string).collect(),
         muted_by: to.muted_by,
+        mutes: Vec::new(),
     };
-    let assets = vigil_respond::assets::named_by(labels, notifier.inventory());
-    settings.destinations_with(labels, &assets, now).into_iter().map(shown).collect()
+    let assets = vigil_respond::assets::named_by(&labels, notifier.inventory());
+    let mut destinations: Vec<_> = settings.destinations_with(&labels, &assets, now).into_iter().map(shown).collect();
+    let mutes = [maintenance, notifier.mutes_of(&Case::imagined(labels, assets), now)].concat();
+    destinations.iter_mut().for_each(|destination| super::mutes::add_to(destination, &mutes));
+    destinations
 }

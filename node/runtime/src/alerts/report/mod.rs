@@ -6,11 +6,13 @@ mod period;
 
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
 use vigil_backend::{
     Boxed, ClusterFailure, DeliveryStatus, Report, ReportBackend, ReportItem, ReportMeasure, ReportSection,
+    RuleWithoutData,
 };
-use vigil_model::Timestamp;
+use vigil_model::{Class, Timestamp};
 use vigil_query::Permission;
 use vigil_respond::{Notice, report};
 
@@ -18,14 +20,18 @@ use self::events::Reader;
 pub(crate) use self::incidents::{History, PastIncident};
 use self::period::Period;
 use crate::alerts::notifying::IncidentService;
+use crate::alerts::rules::DataCheck;
 use crate::base::clock;
 use crate::index::search::queries::Queries;
 
 /// Items in one section.
 const ITEMS_MAX: usize = 10;
+/// How long the rules are compared with the stored data.
+const RULES_TIME_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Clone)]
 pub(crate) struct Reports {
+    pub(crate) data_check: DataCheck,
     pub(crate) queries: Arc<Queries>,
     pub(crate) incidents: Arc<IncidentService>,
 }
@@ -51,6 +57,9 @@ impl Reports {
     }
 
     async fn report(self, period: Period, permission: Permission) -> Report {
+        let mut rules_without_data = Vec::new();
+        let compared = self.add_rules_without_data(&permission, &mut rules_without_data);
+        let is_in_time = tokio::time::timeout(RULES_TIME_MAX, compared).await.is_ok();
         let mut reader = Reader { queries: self.queries, permission, period: period.clone(), warnings: Vec::new() };
         let errors = reader.recurring_errors().await.map_err(|error| error.to_string());
         let services = reader.slowest_services().await.map_err(|error| error.to_string());
@@ -58,6 +67,9 @@ impl Reports {
         let history = history.as_ref().map_err(String::clone);
 
         let mut warnings = reader.warnings;
+        if !is_in_time {
+            warnings.push("not all rules were compared with the stored data; see `vigil rules coverage`".to_owned());
+        }
         warnings.extend(history.iter().flat_map(|history| history.warnings.clone()));
         let mut sections = Vec::new();
         let mut add = |title: &str, measure, items: Result<Vec<ReportItem>, String>| match items {
@@ -70,7 +82,40 @@ impl Reports {
         add(report::PAGES, ReportMeasure::Pages, history.map(|it| it.frequent_pages(&period)));
         warnings.sort();
         warnings.dedup();
-        Report { from: period.0.start.to_string(), to: period.0.end.to_string(), sections, warnings }
+        Report {
+            from: period.0.start.to_string(),
+            to: period.0.end.to_string(),
+            sections,
+            rules_without_data,
+            warnings,
+        }
+    }
+
+    /// Leaves out the rules whose data the reader may not see in full.
+    async fn add_rules_without_data(&self, permission: &Permission, found: &mut Vec<RuleWithoutData>) {
+        let active = self.data_check.rules.active().borrow().clone();
+        let mut survey = self.data_check.survey(&[]).await;
+        for group in active.groups.iter().filter(|_| permission.admits_all(Class::Metrics)) {
+            for rule in &group.rules {
+                let reason = survey.of_metric_rule(rule);
+                found.extend(reason.map(|reason| RuleWithoutData {
+                    id: group.file.clone(),
+                    title: rule.name.clone(),
+                    reason,
+                }));
+            }
+        }
+        if !permission.admits_all(Class::Logs) {
+            return;
+        }
+        for rule in active.rules.iter() {
+            let reason = survey.of_rule(rule).await;
+            found.extend(reason.map(|reason| RuleWithoutData {
+                id: rule.id.clone(),
+                title: rule.title.clone(),
+                reason,
+            }));
+        }
     }
 }
 

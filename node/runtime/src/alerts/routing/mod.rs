@@ -28,6 +28,8 @@ const WARNINGS_MAX: usize = 5;
 
 /// The alert configuration, replaced as a whole when any of its parts changes.
 pub(crate) struct Alerting {
+    /// Whether the data directory is from an earlier release, whose defaults it keeps.
+    is_upgraded: bool,
     inputs: Mutex<Inputs>,
     current: RwLock<Current>,
 }
@@ -67,12 +69,17 @@ fn compose(file: &Routing, mut replicated: Replicated) -> Routing {
 }
 
 impl Alerting {
-    pub(crate) fn new(source: Source) -> Alerting {
-        Alerting { inputs: Mutex::new(Inputs { source, file: None, replicated: None }), current: RwLock::default() }
+    pub(crate) fn new(source: Source, is_upgraded: bool) -> Alerting {
+        Alerting {
+            is_upgraded,
+            inputs: Mutex::new(Inputs { source, file: None, replicated: None }),
+            current: RwLock::default(),
+        }
     }
 
     /// Replaces what the node's own file says.
-    pub(crate) fn replace(&self, alerts: Alerts) {
+    pub(crate) fn replace(&self, mut alerts: Alerts) {
+        alerts.settings.has_earlier_defaults = self.is_upgraded;
         let mut inputs = self.inputs.lock();
         inputs.file = Some(Routing::of_file(alerts.settings, alerts.receivers, alerts.secrets));
         self.read_changes(&mut inputs, WAIT_FOR_UNREADABLE);

@@ -6,11 +6,12 @@ use std::sync::Arc;
 use vigil_backend::{RuleFault, RuleOutcome, RuleStored, RuleText, RulesStored};
 use vigil_crdt::control::{Choice, is_document};
 use vigil_crdt_automerge::EditError;
-use vigil_detect::{Heading, Refused};
+use vigil_detect::{Heading, MetricOutline, Refused};
 use vigil_model::Hash;
 use vigil_model::tree::Place;
 use vigil_respond::alerts::truncated;
 
+use super::filing::{Filed, Filing, Splitting};
 use super::reading::read_rules;
 use super::snapshot::{Entry, RulesSnapshot};
 use crate::alerts::rules::faults;
@@ -55,19 +56,31 @@ enum Unstorable {
 }
 
 /// Parses the texts and checks them against each other and the stored rules.
-pub(super) fn accept(snapshot: &RulesSnapshot, texts: &[RuleText]) -> Accepted {
+pub(super) fn accept(snapshot: &RulesSnapshot, texts: &[RuleText], splitting: Splitting) -> Accepted {
     let texts: Vec<RuleText> = texts.iter().enumerate().map(|(at, text)| named(at, text)).collect();
-    let headings: Vec<Heading> = texts.iter().map(|text| Heading::of(&text.text)).collect();
-    let coming: BTreeSet<&str> = headings.iter().filter_map(|heading| heading.id.as_deref()).collect();
+    let mut filing = Filing::new(snapshot, splitting);
+    let mut documents: Vec<(RuleText, Heading)> = Vec::new();
+    let mut warnings = Vec::new();
+    for text in &texts {
+        let heading = Heading::of(&text.text);
+        let Filed { texts: parts, warning } = filing.file(text, &heading);
+        warnings.extend(warning.map(|warning| fault(text, warning)));
+        for part in parts {
+            let heading = if part == text.text { heading.clone() } else { Heading::of(&part) };
+            documents.push((RuleText { name: text.name.clone(), text: part, base: text.base.clone() }, heading));
+        }
+    }
+    let coming: BTreeSet<&str> = documents.iter().filter_map(|(_, heading)| heading.id.as_deref()).collect();
     let others = snapshot.entries.iter().filter(|(id, _)| !coming.contains(id.as_str()));
     let others: Vec<(&String, &Arc<Entry>)> = others.collect();
 
     let mut accepted = Accepted { texts: Vec::new(), response: validate(&others, snapshot.active.load, &texts) };
     let refused: BTreeSet<String> = accepted.response.refused.iter().map(|fault| fault.name.clone()).collect();
+    accepted.response.warnings.extend(warnings.into_iter().filter(|warning| !refused.contains(&warning.name)));
     let holders = holders(&others);
     let mut taken = BTreeSet::new();
-    for (text, heading) in texts.into_iter().zip(&headings).filter(|(text, _)| !refused.contains(&text.name)) {
-        match document_id(heading, &holders, &mut taken) {
+    for (text, heading) in documents.into_iter().filter(|(text, _)| !refused.contains(&text.name)) {
+        match document_id(&heading, &holders, &mut taken) {
             Ok(id) => accepted.texts.push(ValidText { id, text }),
             Err(why) => accepted.response.refused.push(fault(&text, why.to_string())),
         }
@@ -78,6 +91,11 @@ pub(super) fn accept(snapshot: &RulesSnapshot, texts: &[RuleText]) -> Accepted {
 /// Returns the id of each text, with the versions that its author has seen.
 pub(super) fn bases(texts: &[ValidText]) -> Vec<(&str, Option<&[String]>)> {
     texts.iter().map(|text| (text.id.as_str(), text.text.base.as_deref())).collect()
+}
+
+/// Leaves out the metric rules, for a caller who has not shown that they may know the names of metrics.
+pub(super) fn about_events(texts: &[ValidText]) -> Vec<RuleText> {
+    texts.iter().map(|valid| &valid.text).filter(|text| MetricOutline::of(&text.text).is_none()).cloned().collect()
 }
 
 /// Returns an error of a whole text.

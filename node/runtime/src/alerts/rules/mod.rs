@@ -2,7 +2,10 @@
 //!
 //! Detection uses [`Rules::active`] to get the active rules and to watch for changes.
 
+mod data_check;
+mod data_warnings;
 pub mod faults;
+mod filing;
 mod incoming;
 mod newer_durations;
 mod reading;
@@ -27,6 +30,7 @@ use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Plan, Signal, Worker};
 use crate::node::documents::control_log::ControlLog;
 
+pub(crate) use data_check::DataCheck;
 pub use reading::{ReadRules, read_rules};
 pub(crate) use runner::RuleRunner;
 pub(crate) use snapshot::ActiveRules;

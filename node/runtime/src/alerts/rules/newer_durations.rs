@@ -2,6 +2,7 @@
 //!
 //! Their status warns of an unreadable check, workflow, route or fleet setting, but not of an unreadable rule.
 
+use vigil_lifecycle::Timing;
 use vigil_model::tree::Content;
 use vigil_model::units::DurationTerm;
 
@@ -16,7 +17,8 @@ pub(super) fn has_newer_duration(rule: &str) -> bool {
     }
     let Some(Content::Map(entries)) = vigil_yaml::read(rule).0.map(|root| root.content) else { return false };
     let mut durations = entries.iter().filter(|entry| KEYS.contains(&entry.key.as_str()));
-    durations.any(|entry| matches!(&entry.value.content, Content::Scalar(text) if is_newer(text)))
+    entries.iter().any(|entry| Timing::KEYS.contains(&entry.key.as_str()))
+        || durations.any(|entry| matches!(&entry.value.content, Content::Scalar(text) if is_newer(text)))
 }
 
 fn is_newer(text: &str) -> bool {

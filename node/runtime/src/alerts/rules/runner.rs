@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use vigil_backend::{Boxed, ClusterFailure, DocumentValidation, FailureKind, RuleText, fail};
 
-use super::{Rules, incoming};
+use super::filing::Splitting;
+use super::{DataCheck, Rules, incoming};
 use crate::alerts::notifying::IncidentService;
 use crate::alerts::rules::service::run_blocking;
 use crate::base::wait::Attempts;
@@ -17,6 +18,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 pub(crate) struct RuleRunner {
     pub(crate) rules: Arc<Rules>,
+    pub(crate) data_check: DataCheck,
+    pub(crate) runtime: tokio::runtime::Handle,
     pub(crate) incident_service: Arc<IncidentService>,
 }
 
@@ -27,7 +30,11 @@ impl Runner for RuleRunner {
             text: (*text).to_owned(),
             base: None,
         };
-        let accepted = incoming::accept(&self.rules.snapshot(), &texts.iter().map(named).collect::<Vec<_>>());
+        let accepted =
+            incoming::accept(&self.rules.snapshot(), &texts.iter().map(named).collect::<Vec<_>>(), Splitting::Never);
+        let mut warnings = accepted.response.warnings;
+        let of_data = self.data_check.warnings(incoming::about_events(&accepted.texts));
+        warnings.extend(tokio::task::block_in_place(|| self.runtime.block_on(of_data)));
         let mut errors = accepted.response.refused;
         for rule in accepted.texts {
             let has_id = texts.iter().any(|(id, _)| *id == Some(rule.text.name.as_str()));
@@ -36,7 +43,7 @@ impl Runner for RuleRunner {
                 errors.push(incoming::fault(&rule.text, message));
             }
         }
-        DocumentValidation { errors, warnings: accepted.response.warnings }
+        DocumentValidation { errors, warnings }
     }
 
     fn apply(

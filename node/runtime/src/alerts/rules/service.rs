@@ -8,9 +8,10 @@ use vigil_backend::{
 };
 use vigil_documents::kinds::rules::KIND;
 
-use super::Rules;
+use super::filing::Splitting;
 use super::incoming::{self, Accepted};
 use super::snapshot::{Entry, RulesSnapshot};
+use super::{DataCheck, Rules};
 use crate::base::task::{blocking, flat, spawned};
 use crate::node::documents::Documents;
 
@@ -18,6 +19,7 @@ static RULES: Collection = Collection { kind: &KIND, owner: None };
 
 pub(crate) struct RuleService {
     pub(crate) rules: Arc<Rules>,
+    pub(crate) data_check: DataCheck,
     pub(crate) documents: Arc<Documents>,
 }
 
@@ -46,31 +48,42 @@ impl RuleBackend for RuleService {
 
     fn lint_rules(&self, texts: Vec<RuleText>, alone: bool) -> Boxed<'static, Result<RulesStored, ClusterFailure>> {
         let rules = self.rules.clone();
-        Box::pin(run_blocking(move || {
+        let data_check = self.data_check.clone();
+        let linted = run_blocking(move || {
             let snapshot = if alone { Arc::default() } else { rules.snapshot() };
-            let Accepted { texts, mut response } = incoming::accept(&snapshot, &texts);
+            let Accepted { texts, mut response } = incoming::accept(&snapshot, &texts, Splitting::Never);
+            let valid = if alone { Vec::new() } else { incoming::about_events(&texts) };
             let histories = if alone { Vec::new() } else { rules.log.to_edit(&KIND, &incoming::bases(&texts))? };
             incoming::revise(texts, histories, &mut response);
             response.stored.iter_mut().for_each(|stored| stored.outcome = RuleOutcome::Read);
+            Ok((valid, response))
+        });
+        Box::pin(async move {
+            let (valid, mut response) = linted.await?;
+            response.warnings.extend(data_check.warnings(valid).await);
             Ok(response)
-        }))
+        })
     }
 
     fn store_rules(&self, request: RulesRequest) -> Boxed<'static, Result<RulesStored, ClusterFailure>> {
         let rules = self.rules.clone();
         let documents = self.documents.clone();
+        let data_check = self.data_check.clone();
+        let splitting = if request.activate { Splitting::Always } else { Splitting::OfNewRules };
         Box::pin(async move {
             let log = rules.log.clone();
-            let (edits, response) = run_blocking(move || {
-                let Accepted { texts, mut response } = incoming::accept(&rules.snapshot(), &request.rules);
+            let (valid, edits, mut response) = run_blocking(move || {
+                let Accepted { texts, mut response } = incoming::accept(&rules.snapshot(), &request.rules, splitting);
+                let valid = texts.iter().map(|valid| valid.text.clone()).collect();
                 let histories = rules.log.to_edit(&KIND, &incoming::bases(&texts))?;
-                Ok((incoming::revise(texts, histories, &mut response), response))
+                Ok((valid, incoming::revise(texts, histories, &mut response), response))
             })
             .await?;
             log.write(&KIND, edits.revisions).await?;
             if request.activate {
                 documents.choose(&KIND, edits.choices).await?;
             }
+            response.warnings.extend(data_check.warnings(valid).await);
             Ok(response)
         })
     }

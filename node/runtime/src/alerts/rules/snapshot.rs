@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use vigil_detect::{Heading, Refused, Rule};
 use vigil_metrics::rules::Group;
-use vigil_model::Hash;
 use vigil_model::tree::Place;
+use vigil_model::{Hash, Timestamp};
 
 use super::newer_durations::has_newer_duration;
 use super::reading::{ReadRules, read_stored_rules};
@@ -24,6 +24,8 @@ pub(crate) struct ActiveRules {
     pub(crate) groups: Arc<[Arc<Group>]>,
     /// Hash of the active versions; nodes with the same hash run the same rules.
     pub(crate) set: Hash,
+    /// When the last of them was enabled.
+    pub(crate) since: Option<Timestamp>,
     /// The name of a rule with a duration that earlier releases cannot read.
     pub(crate) with_newer_duration: Option<String>,
     /// The names of those that this node cannot read, and does not run.
@@ -137,6 +139,9 @@ fn read(entries: &BTreeMap<String, Arc<Entry>>, set: Hash) -> (ActiveRules, Arc<
         problems.entry(fault.text.clone()).or_default().push(fault);
     }
     let set_aside = problems.keys().cloned().collect();
-    let active = ActiveRules { rules: rules.into(), groups: groups.into(), set, with_newer_duration, set_aside, load };
+    let since =
+        entries.values().filter(|entry| entry.active().is_some()).filter_map(|entry| entry.latest.activated).max();
+    let active =
+        ActiveRules { rules: rules.into(), groups: groups.into(), set, since, with_newer_duration, set_aside, load };
     (active, Arc::new(problems))
 }

@@ -97,6 +97,10 @@ impl Maintenance for Store {
     fn covers(&self, check: &str, at: Timestamp) -> bool {
         self.read().catalog.is_in_maintenance(check, at)
     }
+
+    fn windows(&self, now: Timestamp) -> Vec<vigil_status_page::MaintenanceWindow> {
+        self.read().catalog.maintenance_windows(now)
+    }
 }
 
 impl Subsystem for StatusPages {

@@ -73,13 +73,20 @@ impl StatusPages {
 
     fn measurements(&self, check: &str) -> Measurements {
         let history = self.board.history(check);
-        let is_up = match self.board.verdict(check) {
-            Some(Verdict::Up) => Some(true),
+        let verdict = self.board.verdict(check);
+        let is_up = match verdict {
+            Some(Verdict::Up | Verdict::Degraded) => Some(true),
             Some(Verdict::Down) => Some(false),
             Some(Verdict::Unknown) | None => None,
         };
         Measurements {
             is_up,
+            is_degraded: verdict == Some(Verdict::Degraded),
+            degraded: history
+                .degraded
+                .iter()
+                .map(|(it, percent)| (Period { from: it.from, to: it.to }, *percent))
+                .collect(),
             observed: history.observed.iter().map(|it| Period { from: it.from, to: it.to }).collect(),
             outages: history.outages.iter().map(|it| Period { from: it.from, to: it.to }).collect(),
         }

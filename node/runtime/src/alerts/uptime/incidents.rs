@@ -1,94 +1,92 @@
-//! Reports the checks that are down as alerts, as a metric rule does. Every node does, and all name the same incident.
+//! Reports the checks that fail as alerts, as a metric rule does. Every node does, and all name the same incident.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-use vigil_metrics::rules::REPEAT_EVERY_MS;
+use vigil_lifecycle::{Condition, Lifecycle, Timing};
 use vigil_model::{GroupKey, Timestamp};
 use vigil_node::Refusal;
-use vigil_respond::Labels;
-use vigil_respond::alerts::{ALERT_NAME, AlertDetails, AlertKey, AlertReport, AlertSource, ReportedState, Standing};
-use vigil_uptime::{Check, ORIGIN, Outlook, SiteState, Verdict};
+use vigil_respond::alerts::{
+    ALERT_NAME, AlertChange, AlertDetails, AlertKey, AlertSource, MISSING_DATA, Observation, Standing,
+};
+use vigil_respond::{Case, Labels};
+use vigil_uptime::{Check, Outlook, SiteState, Verdict};
 
 use super::Uptime;
 use super::catalog::Catalog;
+use crate::alerts::metric_rules::reporter::{Findings, SETTLING};
 use crate::base::clock;
 
-/// Milliseconds for which a report is not contradicted, since it may rest on views that are still on their way here.
-const REPORT_STANDS: i64 = 3_000;
+const DEGRADED: &str = "is degraded";
 
 impl Uptime {
     /// Writes what no member has reported yet.
     pub(super) async fn report_incidents(&self, catalog: &Catalog) -> Result<(), Refusal> {
-        let source = AlertSource::Rule(GroupKey::of([ORIGIN]));
-        let known = self.reporter.with_book(move |book| {
-            book.of_source(source).map(|(key, standing)| (key.clone(), standing)).collect::<BTreeMap<_, _>>()
-        });
-        let known = known.await?;
+        let source = AlertSource::Rule(GroupKey::of([Case::CHECK_ORIGIN]));
+        let known = self.reporter.standings(source).await?;
+        if known.is_empty() && catalog.entries.is_empty() {
+            return Ok(());
+        }
         let at = clock::now();
-        let (mut firing, mut reports) = self.decide(catalog, source, &known, at);
-        if let Some(maintenance) = &self.uses.maintenance {
-            firing.retain(|it| it.is_open || !tokio::task::block_in_place(|| maintenance.covers(&it.id, at)));
-        }
-        let details: Vec<&AlertDetails> = firing.iter().map(|it| &it.details).collect();
-        let events = self.reporter.write_events(&details, at).await?;
-        for (Firing { key, since, details, .. }, event) in firing.into_iter().zip(events) {
-            let state = ReportedState::Firing { event, severity: details.severity(), expires: None };
-            reports.push(AlertReport { key, since, at, state });
-        }
-        self.reporter.write_reports(reports).await
+        let mut findings = self.decide(catalog, source, &known, at);
+        findings.changes.retain(|(key, _)| {
+            let is_open = known.get(key).is_some_and(|standing| standing.occurrence.is_open());
+            is_open || !tokio::task::block_in_place(|| self.uses.maintenance.covers(check_id(key), at))
+        });
+        self.reporter.write(findings).await
     }
 
-    /// Returns the alerts to report as firing, and the reports of those that have ended.
     fn decide(
         &self,
         catalog: &Catalog,
         source: AlertSource,
         known: &BTreeMap<AlertKey, Standing>,
         at: Timestamp,
-    ) -> (Vec<Firing>, Vec<AlertReport>) {
+    ) -> Findings {
         let posted = self.uses.board.0.read();
-        let has_stood = |since: Option<Timestamp>, age| since.is_none_or(|since| at >= since.plus_millis(age));
-        let mut firing = Vec::new();
+        let open = || known.iter().filter(|(_, standing)| standing.occurrence.is_open());
+        let with_incident: BTreeSet<&str> = open().map(|(key, _)| check_id(key)).collect();
+        let mut findings = Findings { source, at, changes: Vec::new(), unknown: BTreeSet::new() };
         for (id, check) in catalog.active() {
-            let Some(outlook) = posted.outlooks.get(id).filter(|outlook| outlook.verdict != Verdict::Up) else {
+            let is_open = with_incident.contains(id.as_str());
+            let Some(outlook) = posted.outlooks.get(id).filter(|it| is_open || it.verdict != Verdict::Up) else {
                 continue;
             };
-            let key = AlertKey::new(source, &format!("{ORIGIN}{id}"), "down", GroupKey::of([id.as_str()]));
+            let key =
+                AlertKey::new(source, &format!("{}{id}", Case::CHECK_ORIGIN), "down", GroupKey::of([id.as_str()]));
             let standing = known.get(&key);
-            // An incident stays open while nothing is known.
-            let open = standing.filter(|standing| standing.ended.is_none());
-            let since = match open {
-                Some(open) if has_stood(open.last_firing.map(|last| last.at), REPEAT_EVERY_MS) => Some(open.since),
-                None if has_stood(standing.and_then(|standing| standing.ended), REPORT_STANDS) => outlook.down_since,
-                _ => None,
+            let observation = Observation {
+                condition: outlook.condition(is_open),
+                at,
+                // The sites have waited already.
+                timing: &Timing { pending: Duration::ZERO, ..check.timing },
+                standing,
+                settling: SETTLING,
+                has_new_details: outlook.verdict == Verdict::Down && standing.is_some_and(is_called_degraded),
             };
-            if let Some(since) = since {
-                let details = details(id, check, outlook);
-                firing.push(Firing { id: id.clone(), key, since: since.min(at), details, is_open: open.is_some() });
+            if observation.condition == Condition::Unknown {
+                findings.unknown.insert(key.labels);
+            }
+            let mut lifecycle =
+                Lifecycle { holding_since: outlook.down_since.map(|since| since.min(at)), ..Lifecycle::default() };
+            let change = observation.apply(&mut lifecycle, || details(id, check, outlook));
+            findings.changes.extend(change.map(|change| (key, change)));
+        }
+        for (key, standing) in open().filter(|(_, standing)| at > standing.last_at.plus(SETTLING)) {
+            if catalog.is_complete && !catalog.is_active(check_id(key)) {
+                findings.changes.push((key.clone(), AlertChange::Resolved { since: standing.occurrence.since }));
             }
         }
-
-        let mut ended = Vec::new();
-        for (key, standing) in known.iter().filter(|(_, standing)| standing.ended.is_none()) {
-            let id = key.rule.trim_start_matches(ORIGIN).split('/').next().unwrap_or_default();
-            let is_up = posted.outlooks.get(id).is_some_and(|outlook| outlook.verdict == Verdict::Up);
-            let is_gone = catalog.is_complete && !catalog.is_active(id);
-            if (is_up || is_gone) && has_stood(standing.last_firing.map(|last| last.at), REPORT_STANDS) {
-                let state = ReportedState::Resolved { ended: at };
-                ended.push(AlertReport { key: key.clone(), since: standing.since, at, state });
-            }
-        }
-        (firing, ended)
+        findings
     }
 }
 
-struct Firing {
-    /// The id of the check.
-    id: String,
-    key: AlertKey,
-    since: Timestamp,
-    details: AlertDetails,
-    is_open: bool,
+fn check_id(key: &AlertKey) -> &str {
+    key.rule.trim_start_matches(Case::CHECK_ORIGIN).split('/').next().unwrap_or_default()
+}
+
+fn is_called_degraded(standing: &Standing) -> bool {
+    standing.details.as_ref().and_then(|it| it.labels.get(ALERT_NAME)).is_some_and(|title| title.ends_with(DEGRADED))
 }
 
 fn details(id: &str, check: &Check, outlook: &Outlook) -> AlertDetails {
@@ -96,6 +94,7 @@ fn details(id: &str, check: &Check, outlook: &Outlook) -> AlertDetails {
     let title = match check.type_name() {
         "heartbeat" => format!("{name} is late or has failed"),
         "certificate" => format!("{name} fails its certificate check"),
+        _ if outlook.verdict == Verdict::Degraded => format!("{name} {DEGRADED}"),
         _ => format!("{name} is down"),
     };
     let mut labels = check.labels.clone();
@@ -105,16 +104,26 @@ fn details(id: &str, check: &Check, outlook: &Outlook) -> AlertDetails {
     labels.insert("severity".to_owned(), check.severity.name().to_owned());
 
     let mut sites_by_reason: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for site in outlook.sites.iter().filter(|site| site.state == SiteState::Down) {
+    for site in outlook
+        .sites
+        .iter()
+        .filter(|site| matches!(site.state, SiteState::Down | SiteState::Degraded | SiteState::Failing))
+    {
         sites_by_reason.entry(&site.reason).or_default().push(&site.site);
     }
     let reasons: Vec<_> =
         sites_by_reason.iter().map(|(why, sites)| format!("{why} (from {})", sites.join(", "))).collect();
     let why =
         if reasons.is_empty() { "no site can confirm that it has recovered".to_owned() } else { reasons.join("; ") };
-    let annotations = Labels::from([
+    let mut annotations = Labels::from([
         ("summary".to_owned(), format!("{}: {why}", check.target())),
         ("target".to_owned(), check.target()),
     ]);
+    let silent = outlook.sites.iter().filter(|site| site.state == SiteState::Silent);
+    let silent: Vec<&str> = silent.map(|site| site.site.as_str()).collect();
+    if !silent.is_empty() {
+        annotations
+            .insert(MISSING_DATA.to_owned(), format!("missing data: nothing is heard from {}", silent.join(", ")));
+    }
     AlertDetails { labels, annotations, expr: format!("probe_success{{check=\"{id}\"}}"), ..AlertDetails::default() }
 }

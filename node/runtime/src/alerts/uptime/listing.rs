@@ -13,7 +13,7 @@ const HISTORY_PARTS: i64 = 48;
 const OUTAGES_LISTED_MAX: usize = 100;
 
 pub(super) fn describe(id: &str, entry: &Entry, posted: &Posted, window: Period, lists_outages: bool) -> CheckStatus {
-    let history = posted.ledger.history_since(id, window.from, window.to);
+    let history = posted.ledger.history_since(id, posted.agreement(id), window.from, window.to);
     let bound = |part: i64| Timestamp(window.from.0 + (window.to.0 - window.from.0) / HISTORY_PARTS * part);
     let parts = (0..HISTORY_PARTS).map(|part| Period { from: bound(part), to: bound(part + 1) });
     let outages = history.outages.iter().rev().take(if lists_outages { OUTAGES_LISTED_MAX } else { 0 });
@@ -66,11 +66,12 @@ fn outage(period: &Period, now: Timestamp) -> CheckOutage {
 
 /// Returns the state of the site that explains the verdict best, and its reason.
 fn overall(outlook: &Outlook) -> (CheckState, String) {
-    use SiteState::{Down, Failing, Pending, Silent, Unable, Unreachable, Up};
+    use SiteState::{Degraded, Down, Failing, Pending, Silent, Unable, Unreachable, Up};
     let telling: &[SiteState] = match outlook.verdict {
         Verdict::Up => &[Failing, Up],
+        Verdict::Degraded => &[Degraded],
         Verdict::Down => &[Down],
-        Verdict::Unknown => &[Failing, Unreachable, Pending, Silent, Unable],
+        Verdict::Unknown => &[Failing, Degraded, Unreachable, Pending, Silent, Unable],
     };
     let site = telling.iter().find_map(|wanted| outlook.sites.iter().find(|site| site.state == *wanted));
     let Some(site) = site else { return (CheckState::Unable, NO_SITE.to_owned()) };
@@ -88,6 +89,7 @@ fn state(state: SiteState) -> CheckState {
     match state {
         SiteState::Up => CheckState::Up,
         SiteState::Failing => CheckState::Failing,
+        SiteState::Degraded => CheckState::Degraded,
         SiteState::Down => CheckState::Down,
         SiteState::Unreachable => CheckState::Unreachable,
         SiteState::Pending => CheckState::Pending,

@@ -49,10 +49,13 @@ use crate::node::documents::ErasableStore;
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// With so many checks, a node that does not group their notifications advises to.
+const MANY_CHECKS: usize = 10;
+
 /// The other subsystems that checks use.
 pub(crate) struct Dependencies {
     pub(crate) board: Board,
-    pub(crate) maintenance: Option<Arc<dyn Maintenance>>,
+    pub(crate) maintenance: Arc<dyn Maintenance>,
     pub(crate) documents: Arc<ErasableStore>,
     /// Keeps the secrets of heartbeats.
     pub(crate) accounts: Arc<dyn AccountStore>,
@@ -132,11 +135,11 @@ impl Uptime {
         if self.site.is_empty() { self.members.my_name() } else { self.site.clone() }
     }
 
-    /// Returns the number of checks that are up, that are down, and of which neither is known.
-    fn count_verdicts(&self) -> [usize; 3] {
+    /// Returns the number of checks that are up, degraded and down, and of which that is unknown.
+    fn count_verdicts(&self) -> [usize; 4] {
         let posted = self.uses.board.0.read();
         let count = |verdict| posted.outlooks.values().filter(|outlook| outlook.verdict == verdict).count();
-        [Verdict::Up, Verdict::Down, Verdict::Unknown].map(count)
+        [Verdict::Up, Verdict::Degraded, Verdict::Down, Verdict::Unknown].map(count)
     }
 }
 
@@ -159,6 +162,11 @@ impl Subsystem for Uptime {
     fn status(&self, status: &mut Status) {
         let unreadable = self.catalog.last().entries.values().filter(|it| it.is_active && it.check.is_err()).count();
         let posted = self.uses.board.0.read();
+        let settings = &self.uses.alerts.alerting.routing().settings;
+        if settings.has_earlier_defaults && settings.group_checks.is_none() && posted.outlooks.len() >= MANY_CHECKS {
+            let advice = "checks that fail together are notified one by one; set `alerts.group_checks` to true, or to false to keep that";
+            status.warnings.push(advice.to_owned());
+        }
         let undecided = posted.outlooks.values().filter(|outlook| outlook.verdict == Verdict::Unknown);
         let will_be_decided = |state| matches!(state, SiteState::Pending | SiteState::Failing);
         let stuck = undecided.filter(|outlook| !outlook.sites.iter().any(|site| will_be_decided(site.state))).count();
@@ -169,8 +177,9 @@ impl Subsystem for Uptime {
     }
 
     fn metrics(&self, metrics: &mut Metrics) {
-        let [up, down, unknown] = self.count_verdicts();
+        let [up, degraded, down, unknown] = self.count_verdicts();
         metrics.gauge("vigil_checks_up", "Checks and heartbeats that are up.", up);
+        metrics.gauge("vigil_checks_degraded", "Checks of which many probes fail.", degraded);
         metrics.gauge("vigil_checks_down", "Checks and heartbeats that are down.", down);
         metrics.gauge("vigil_checks_unknown", "Checks and heartbeats that are not known to be up or down.", unknown);
         let probes = self.probes.load(Ordering::Relaxed);

@@ -109,14 +109,14 @@ impl Rounds {
             joined.into_iter().for_each(|finished| self.finish(finished));
         }
         for (id, duty) in self.duties.iter_mut().filter(|(_, duty)| !duty.has_ended) {
-            let Task::Probe { interval, timeout, confirm, .. } = duty.check.task else { continue };
+            let Task::Probe { interval, timeout, .. } = duty.check.task else { continue };
             // The second condition holds after the clock was set back.
             let is_due = now >= duty.due || duty.due > now.plus(interval).plus(TIMEOUT_MAX);
             match duty.probing_since {
                 // The last result must not stand for long in place of this one.
                 Some(since) if now > since.plus(timeout).plus(TIMEOUT_MAX) => {
                     let why = "this node has too many probes under way".to_owned();
-                    duty.tracker.observe(Outcome::Skipped(why), now, confirm);
+                    duty.tracker.observe(Outcome::Skipped(why), now, duty.check.timing.pending);
                 }
                 None if is_due => {
                     duty.probing_since = Some(now);
@@ -131,11 +131,11 @@ impl Rounds {
     fn finish(&mut self, Finished { id, check, at, measurement }: Finished) {
         self.uptime.probes.fetch_add(1, Ordering::Relaxed);
         let duty = self.duties.get_mut(&id).filter(|duty| Arc::ptr_eq(&duty.check, &check) && !duty.has_ended);
-        let (Some(duty), Task::Probe { confirm, .. }) = (duty, &check.task) else { return };
+        let Some(duty) = duty else { return };
         self.samples.add(&id, &check, at, &measurement.values);
         duty.probing_since = None;
-        duty.tracker.observe(measurement.outcome, at, *confirm);
-        duty.due = duty.tracker.confirmation_due(*confirm).map_or(duty.due, |due| due.min(duty.due));
+        duty.tracker.observe(measurement.outcome, at, check.timing.pending);
+        duty.due = duty.tracker.confirmation_due(check.timing.pending).map_or(duty.due, |due| due.min(duty.due));
     }
 
     /// Judges the heartbeats that have been called, or whose time has come.
@@ -143,7 +143,7 @@ impl Rounds {
         let posted = self.uptime.uses.board.0.read();
         for (id, duty) in self.duties.iter_mut().filter(|(_, duty)| !duty.has_ended) {
             let Task::Heartbeat(heartbeat) = &duty.check.task else { continue };
-            let calls = posted.ledger.calls(id);
+            let calls = posted.ledger.calls_to_judge(id, now);
             let Some(entry) = catalog.entries.get(id).filter(|_| calls != duty.calls || now > duty.due) else {
                 continue;
             };
@@ -155,11 +155,13 @@ impl Rounds {
                 &heartbeat_values(&calls.since(entry.since), heartbeat.grace, outcome.as_ref()),
             );
             match outcome {
-                Some(outcome) => duty.tracker.observe(outcome, now, Duration::ZERO),
+                Some(outcome) => duty.tracker.observe(outcome, now, duty.check.timing.pending),
                 None => duty.tracker.withdraw(now),
             }
             duty.calls = calls;
             duty.due = holds_until.min(next_round(id, HEARTBEAT_SAMPLES_EVERY, now));
+            duty.due =
+                duty.tracker.confirmation_due(duty.check.timing.pending).map_or(duty.due, |due| due.min(duty.due));
         }
     }
 }

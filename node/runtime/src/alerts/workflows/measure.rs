@@ -12,6 +12,7 @@ use vigil_workflows::Threshold;
 use vigil_workflows::steps::StepError;
 
 use super::Workflows;
+use crate::alerts::metric_rules::doubting::QueryDoubts;
 use crate::base::limits::RULE_QUERY_TIME_MAX;
 
 #[derive(Debug, thiserror::Error)]
@@ -30,8 +31,10 @@ pub(super) enum MeasureError {
 
 pub(super) struct Measurement {
     pub(super) values: Vec<(Labels, f64)>,
-    /// False if data of other members may be missing.
-    pub(super) is_complete: bool,
+    /// Says which data of other members may be missing.
+    pub(super) caveat: Option<String>,
+    /// The values that the caveat concerns; all of them if it is `None`.
+    pub(super) lack: Option<QueryDoubts>,
     /// Empty for a saved search.
     pub(super) promql: String,
 }
@@ -79,7 +82,7 @@ impl Workflows {
             _ => return Err(no_number()),
         };
         let values = number.map(|number| (Labels::new(), number)).into_iter().collect();
-        Ok(Measurement { values, is_complete: found.caveat.is_none(), promql: String::new() })
+        Ok(Measurement { values, caveat: found.caveat, lack: None, promql: String::new() })
     }
 
     async fn measure_series(&self, threshold: &Threshold, at: Timestamp) -> Result<Measurement, MeasureError> {
@@ -89,7 +92,7 @@ impl Workflows {
         let found = self
             .uses
             .promql
-            .evaluate(SeriesScope::unlimited(), query, Times::At(at.millis()), Options::default())
+            .evaluate(SeriesScope::unlimited(), query.clone(), Times::At(at.millis()), Options::default())
             .await?;
         let QueryResult::Vector(all) = found.value.result else { return Err(unknown()) };
         let mut values = Vec::new();
@@ -99,6 +102,8 @@ impl Workflows {
                 values.push((series.labels, value));
             }
         }
-        Ok(Measurement { values, is_complete: found.warnings.is_empty(), promql })
+        let caveat = (!found.warnings.is_empty()).then(|| found.warnings.join("; "));
+        let lack = if caveat.is_some() { self.uses.metric_rules.doubts_about(query, at.millis()).await } else { None };
+        Ok(Measurement { values, caveat, lack, promql })
     }
 }

@@ -28,6 +28,7 @@ use vigil_workflows::limits::HISTORY_DAYS_MAX;
 use vigil_workflows::runs::{ACTION_PREFIX, RunRecord, Runs};
 
 use self::catalog::CatalogCache;
+use crate::alerts::metric_rules::MetricRules;
 use crate::alerts::metric_rules::reporter::Reporter;
 use crate::alerts::notifying::IncidentService;
 use crate::alerts::report::Reports;
@@ -49,6 +50,7 @@ pub(crate) struct Dependencies {
     pub(crate) incidents: Arc<IncidentService>,
     pub(crate) search: SearchService,
     pub(crate) promql: Promql,
+    pub(crate) metric_rules: Arc<MetricRules>,
     pub(crate) reports: Reports,
     pub(crate) actions: Arc<dyn ActionBackend>,
 }

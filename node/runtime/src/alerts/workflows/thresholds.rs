@@ -3,30 +3,34 @@
 //! A workflow that has no other trigger reports them as alerts, as a metric rule does. That gives it an incident for
 //! each series, which people can acknowledge and which ends by itself.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::StreamExt;
-use vigil_metrics::rules::REPEAT_EVERY_MS;
+use vigil_lifecycle::{Condition, Lifecycle, Timing};
 use vigil_model::{GroupKey, Timestamp};
 use vigil_node::Refusal;
-use vigil_respond::alerts::{ALERT_NAME, AlertDetails, AlertKey, AlertReport, AlertSource, ReportedState, Standing};
+use vigil_respond::alerts::{ALERT_NAME, AlertChange, AlertDetails, AlertKey, AlertSource, MISSING_DATA, Observation};
 use vigil_respond::{Case, Labels};
 use vigil_workflows::limits::THRESHOLD_SERIES_MAX;
 use vigil_workflows::{Active, Threshold, Trigger};
 
 use super::Workflows;
 use super::driver::IDLE_PAUSE;
-use super::measure::MeasureError;
+use super::measure::{MeasureError, Measurement};
+use crate::alerts::metric_rules::reporter::{Findings, SETTLING};
+use crate::alerts::rule_health::{self, Trouble};
 use crate::base::clock;
 use crate::base::limits::RULE_GROUPS_AT_ONCE_MAX;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Next, Outcome, Plan, Worker};
 
 const PAUSE: Duration = Duration::from_millis(500);
-/// Milliseconds for which another member's report stands, since it may rest on data that is still on its way here.
-const REPORT_STANDS: i64 = 5_000;
+/// At so many earlier instants, a node that has just started looks whether an alert was pending.
+const LOOKS_BACK: i64 = 10;
+/// A threshold is late if its evaluation ends this long after its instant.
+const DELAY_MAX: Duration = Duration::from_secs(120);
 
 #[derive(Debug, thiserror::Error)]
 enum Problem {
@@ -44,94 +48,184 @@ enum Problem {
 #[derive(Default)]
 struct Verdict {
     firing: BTreeMap<GroupKey, AlertDetails>,
+    /// Whether data is missing, so that only the series in `clear` are known not to fire.
     is_doubtful: bool,
+    clear: BTreeSet<GroupKey>,
+    /// Whether a threshold is crossed, but perhaps only because of that, or cannot be measured at all.
+    is_undecided: bool,
+    /// Whether a connected member has the missing data, and decides.
+    is_left_to_others: bool,
     problem: Option<Problem>,
+}
+
+/// What is kept of a workflow between its evaluations.
+#[derive(Default)]
+struct Watch {
+    instant: Option<Timestamp>,
+    /// The pending and firing ones, by their labels.
+    alerts: BTreeMap<GroupKey, Lifecycle>,
+    /// Since when data has been missing.
+    lacks_since: Option<Timestamp>,
+    /// The alerts that have held without that data, so that its absence cannot be why they end.
+    independent: BTreeSet<GroupKey>,
+    trouble: Option<Trouble>,
+}
+
+impl Watch {
+    fn condition(&self, verdict: &Verdict, labels: &GroupKey, is_open: bool) -> Condition {
+        if verdict.firing.contains_key(labels) {
+            return Condition::Holds;
+        }
+        let rests_on_data_at_hand = !verdict.is_undecided && (!is_open || self.independent.contains(labels));
+        if !verdict.is_doubtful || verdict.clear.contains(labels) || rests_on_data_at_hand {
+            Condition::Clear
+        } else {
+            Condition::Unknown
+        }
+    }
+
+    fn note_lack(&mut self, verdict: &Verdict, window: Duration, at: Timestamp) {
+        self.lacks_since = verdict.is_doubtful.then(|| self.lacks_since.unwrap_or(at));
+        let Some(lacks_since) = self.lacks_since else { return self.independent.clear() };
+        self.independent.retain(|labels| self.alerts.contains_key(labels));
+        let is_independent = |labels: &&GroupKey| {
+            at >= lacks_since.plus(window)
+                || self.alerts.get(labels).and_then(Lifecycle::active_since) > Some(lacks_since)
+        };
+        self.independent.extend(verdict.firing.keys().filter(is_independent));
+    }
 }
 
 pub(super) fn start(workflows: Workflows, tasks: &Tasks) {
     let plan = Plan::new("thresholds").wake_on(tasks.control_changes()).debounce(PAUSE);
-    tasks.worker(plan, Evaluator { workflows, evaluated: BTreeMap::new() });
+    tasks.worker(plan, Evaluator { workflows, watches: BTreeMap::new() });
 }
 
 struct Evaluator {
     workflows: Workflows,
-    /// The last instant of each workflow.
-    evaluated: BTreeMap<String, Timestamp>,
+    /// By workflow.
+    watches: BTreeMap<String, Watch>,
 }
 
 impl Worker for Evaluator {
     async fn round(&mut self) -> Outcome {
-        let Evaluator { workflows, evaluated } = self;
+        let Evaluator { workflows, watches } = self;
         // Until then, every alert would seem new.
         if !workflows.reporter.state.is_book_loaded.load(Ordering::Acquire) {
             return Ok(Next::After(PAUSE));
         }
         let now = clock::now().millis();
-        let mut before = std::mem::take(evaluated);
+        let mut before = std::mem::take(watches);
         let mut due = Vec::new();
         for active in workflows.catalog().active() {
             let Some(interval) = active.workflow.thresholds.iter().map(Threshold::interval).min() else { continue };
             let instant = Timestamp::from_millis(now - now % interval);
-            if before.remove(&active.id) != Some(instant) {
-                due.push(evaluate(workflows.clone(), active.clone(), instant));
+            let watch = before.remove(&active.id).unwrap_or_default();
+            if watch.instant == Some(instant) {
+                watches.insert(active.id.clone(), watch);
+            } else {
+                due.push(evaluate(workflows.clone(), active.clone(), watch, instant));
             }
-            evaluated.insert(active.id.clone(), instant);
         }
-        futures::stream::iter(due).buffer_unordered(RULE_GROUPS_AT_ONCE_MAX).count().await;
+        watches.extend(futures::stream::iter(due).buffer_unordered(RULE_GROUPS_AT_ONCE_MAX).collect::<Vec<_>>().await);
         for id in before.into_keys() {
             workflows.crossed.lock().remove(&id);
             workflows.threshold_problems.lock().remove(&id);
             // If this fails, its alerts end once nobody has repeated them for a while.
-            let _ = workflows.report(&id, &Verdict::default(), clock::now()).await;
+            let _ = workflows.end_alerts(&id).await;
         }
-        Ok(if evaluated.is_empty() { Next::Poll(IDLE_PAUSE) } else { Next::After(PAUSE) })
+        let troubles = watches.iter().filter_map(|(id, watch)| Some((watch.trouble?, origin(id))));
+        workflows.reporter.state.rule_health.note(rule_health::Evaluator::Thresholds, troubles);
+        Ok(if watches.is_empty() { Next::Poll(IDLE_PAUSE) } else { Next::After(PAUSE) })
     }
 }
 
-async fn evaluate(workflows: Workflows, active: Active, instant: Timestamp) {
-    let mut is_crossed = false;
-    let evaluation = async {
-        let mut verdict = workflows.verdict(&active, instant).await?;
-        is_crossed = !verdict.firing.is_empty();
-        if !matches!(active.workflow.trigger, Trigger::Thresholds) {
-            verdict.firing.clear();
-        }
-        workflows.report(&active.id, &verdict, instant).await?;
-        verdict.problem.map_or(Ok(()), Err)
-    };
-    match evaluation.await {
-        Ok(()) => workflows.threshold_problems.lock().remove(&active.id),
-        Err(problem) => workflows.threshold_problems.lock().insert(active.id.clone(), problem.to_string()),
-    };
-    if is_crossed {
-        workflows.crossed.lock().insert(active.id);
-    } else {
-        workflows.crossed.lock().remove(&active.id);
+async fn evaluate(workflows: Workflows, active: Active, mut watch: Watch, instant: Timestamp) -> (String, Watch) {
+    let Active { id, workflow, .. } = &active;
+    let lacked_ms = watch.lacks_since.map_or(0, |since| instant.millis() - since.millis());
+    let mut verdict = workflows.verdict(&active, instant, lacked_ms).await.unwrap_or_else(|error| Verdict {
+        is_doubtful: true,
+        is_undecided: true,
+        problem: Some(error.into()),
+        ..Verdict::default()
+    });
+    if watch.instant.replace(instant).is_none() {
+        watch.alerts = workflows.pending_before(&active, &verdict, instant).await;
     }
+    let reported = match workflow.trigger {
+        Trigger::Thresholds => workflows.report(id, &workflow.timing, &verdict, &mut watch, instant).await,
+        _ => workflows.end_alerts(id).await,
+    };
+    let window = workflow.thresholds.iter().map(|threshold| threshold.window).max().unwrap_or_default();
+    watch.note_lack(&verdict, window, instant);
+
+    let problem = reported.err().map(Problem::from).or(verdict.problem.take());
+    watch.trouble = match problem {
+        Some(Problem::Measure(_) | Problem::Write(_) | Problem::TooManySeries) => Some(Trouble::Failing),
+        _ if clock::now() > instant.plus(DELAY_MAX) => Some(Trouble::Late),
+        _ if verdict.is_left_to_others => None,
+        _ => (verdict.is_undecided || watch.alerts.values().any(|it| it.is_unknown)).then_some(Trouble::Unknown),
+    };
+    match problem {
+        None => workflows.threshold_problems.lock().remove(id),
+        Some(problem) => workflows.threshold_problems.lock().insert(id.clone(), problem.to_string()),
+    };
+    if verdict.firing.is_empty() {
+        workflows.crossed.lock().remove(id);
+    } else {
+        workflows.crossed.lock().insert(id.clone());
+    }
+    (active.id, watch)
+}
+
+fn origin(id: &str) -> String {
+    format!("{}{id}", Case::WORKFLOW_ORIGIN)
+}
+
+fn source(id: &str) -> AlertSource {
+    AlertSource::Rule(GroupKey::of([origin(id).as_str()]))
 }
 
 impl Workflows {
-    async fn verdict(&self, active: &Active, instant: Timestamp) -> Result<Verdict, MeasureError> {
+    async fn verdict(&self, active: &Active, instant: Timestamp, lacked_ms: i64) -> Result<Verdict, MeasureError> {
         let mut verdict = Verdict::default();
         for (index, threshold) in active.workflow.thresholds.iter().enumerate() {
-            let mut measured = self.measure(threshold, instant).await?;
-            verdict.is_doubtful |= !measured.is_complete;
-            if measured.values.is_empty() && !measured.promql.is_empty() {
+            let Measurement { values, caveat, lack, promql } = self.measure(threshold, instant).await?;
+            verdict.is_doubtful |= caveat.is_some();
+            if values.is_empty() && !promql.is_empty() {
                 verdict.problem = Some(Problem::NoData(threshold.metric.clone()));
             }
-            measured.values.retain(|(_, value)| threshold.is_crossed_by(*value));
-            if measured.values.is_empty() {
+            let (mut crossing, others): (Vec<_>, Vec<_>) =
+                values.into_iter().partition(|(_, value)| threshold.is_crossed_by(*value));
+            let is_search = promql.is_empty();
+            let is_in_doubt =
+                |labels: &Labels| caveat.is_some() && lack.as_ref().is_none_or(|it| it.doubts.cover(labels));
+            if index == 0 {
+                // Missing events only lower a count, so one that is high enough is certain.
+                let is_certain = is_search && !threshold.is_upper();
+                let clear = others.iter().filter(|(labels, _)| is_certain || !is_in_doubt(labels));
+                verdict.clear.extend(clear.map(|(labels, _)| AlertKey::hash_of(labels)));
+            }
+            let is_left_to_others = lack.as_ref().is_some_and(|it| it.is_left_to_others);
+            let has_doubts = crossing.iter().any(|(labels, _)| is_in_doubt(labels));
+            verdict.is_left_to_others |= is_left_to_others;
+            if has_doubts && (is_left_to_others || threshold.may_be_misled(is_search, lacked_ms)) {
+                verdict.is_undecided = true;
+                crossing.retain(|(labels, _)| !is_in_doubt(labels));
+            }
+            if crossing.is_empty() {
                 verdict.firing.clear();
             } else if index == 0 {
-                if measured.values.len() > THRESHOLD_SERIES_MAX {
+                if crossing.len() > THRESHOLD_SERIES_MAX {
                     verdict.problem = Some(Problem::TooManySeries);
                 }
-                for (mut labels, value) in measured.values.into_iter().take(THRESHOLD_SERIES_MAX) {
+                for (mut labels, value) in crossing.into_iter().take(THRESHOLD_SERIES_MAX) {
                     let hash = AlertKey::hash_of(&labels);
                     labels.insert(ALERT_NAME.to_owned(), active.workflow.name.clone());
                     labels.insert("severity".to_owned(), active.workflow.severity.name().to_owned());
-                    let annotations = Labels::from([("summary".to_owned(), format!("{threshold}: {value}"))]);
-                    let expr = measured.promql.clone();
+                    let mut annotations = Labels::from([("summary".to_owned(), format!("{threshold}: {value}"))]);
+                    annotations.extend(caveat.clone().map(|caveat| (MISSING_DATA.to_owned(), caveat)));
+                    let expr = promql.clone();
                     verdict.firing.insert(hash, AlertDetails { labels, annotations, expr, ..AlertDetails::default() });
                 }
             }
@@ -139,51 +233,74 @@ impl Workflows {
         Ok(verdict)
     }
 
-    /// Writes what no member has reported yet.
-    async fn report(&self, id: &str, verdict: &Verdict, at: Timestamp) -> Result<(), Refusal> {
-        let origin = format!("{}{id}", Case::WORKFLOW_ORIGIN);
-        let source = AlertSource::Rule(GroupKey::of([origin.as_str()]));
-        let known = self.reporter.with_book(move |book| {
-            book.of_source(source).map(|(key, standing)| (key.clone(), standing)).collect::<BTreeMap<_, _>>()
-        });
-        let known = known.await?;
-        // By their labels alone, so that renaming a workflow opens no second incident.
-        let open: BTreeMap<_, _> =
-            known.iter().filter(|(_, it)| it.ended.is_none()).map(|it| (it.0.labels, it)).collect();
-
-        let mut firing = Vec::new();
-        for (labels, details) in &verdict.firing {
-            let new_key = AlertKey::new(source, &origin, &details.labels[ALERT_NAME], *labels);
-            match open.get(labels) {
-                Some((_, standing))
-                    if standing.last_firing.is_some_and(|last| at < last.at.plus_millis(REPEAT_EVERY_MS)) => {}
-                Some((key, standing)) => firing.push(((*key).clone(), standing.since, details)),
-                None if known.get(&new_key).is_some_and(|standing| standing.ended >= Some(at)) => {}
-                None => firing.push((new_key, at, details)),
+    /// Returns since when the series that cross now have done so, so that a restart does not begin their `for` anew.
+    async fn pending_before(
+        &self,
+        active: &Active,
+        now: &Verdict,
+        instant: Timestamp,
+    ) -> BTreeMap<GroupKey, Lifecycle> {
+        let step_ms = active.workflow.timing.pending.as_millis() as i64 / LOOKS_BACK;
+        let mut holding: BTreeSet<GroupKey> = now.firing.keys().copied().collect();
+        let mut alerts = BTreeMap::new();
+        for look in 1..=LOOKS_BACK {
+            let at = instant.plus_millis(-look * step_ms);
+            if step_ms == 0 || holding.is_empty() || at < active.since {
+                break;
             }
+            let earlier = self.verdict(active, at, 0).await.unwrap_or_default();
+            holding.retain(|labels| earlier.firing.contains_key(labels));
+            let pending = Lifecycle { holding_since: Some(at), ..Lifecycle::default() };
+            alerts.extend(holding.iter().map(|labels| (*labels, pending)));
         }
-        let details: Vec<&AlertDetails> = firing.iter().map(|(_, _, details)| *details).collect();
-        let events = self.reporter.write_events(&details, at).await?;
-        let mut reports = Vec::new();
-        for ((key, since, details), event) in firing.into_iter().zip(events) {
-            let state = ReportedState::Firing { event, severity: details.severity(), expires: None };
-            reports.push(AlertReport { key, since, at, state });
-        }
-        for (key, standing) in open.into_values() {
-            if !verdict.firing.contains_key(&key.labels) && self.may_end(standing, verdict, at) {
-                let state = ReportedState::Resolved { ended: at };
-                reports.push(AlertReport { key: key.clone(), since: standing.since, at, state });
-            }
-        }
-        self.reporter.write_reports(reports).await
+        alerts
     }
 
-    /// A member that lacks data does not contradict another.
-    fn may_end(&self, standing: &Standing, verdict: &Verdict, at: Timestamp) -> bool {
-        let Some(last) = standing.last_firing else { return false };
-        if last.event.log.node == self.uses.incidents.members.me() {
-            return at > last.at;
+    /// Writes what no member has reported yet.
+    async fn report(
+        &self,
+        id: &str,
+        timing: &Timing,
+        verdict: &Verdict,
+        watch: &mut Watch,
+        at: Timestamp,
+    ) -> Result<(), Refusal> {
+        let source = source(id);
+        let mut standings = Vec::from_iter(self.reporter.standings(source).await?);
+        // By their labels alone, so that renaming a workflow opens no second incident.
+        standings.sort_by_key(|(_, standing)| (standing.occurrence.is_open(), standing.last_at));
+        let known: BTreeMap<_, _> = standings.iter().map(|(key, standing)| (key.labels, (key, standing))).collect();
+        let open = known.iter().filter(|(_, (_, standing))| standing.occurrence.is_open()).map(|(labels, _)| labels);
+        let active: BTreeSet<GroupKey> =
+            open.chain(verdict.firing.keys()).chain(watch.alerts.keys()).copied().collect();
+
+        let mut findings = Findings { source, at, changes: Vec::new(), unknown: BTreeSet::new() };
+        for labels in active {
+            let (key, standing) = known.get(&labels).copied().unzip();
+            let is_open = standing.is_some_and(|standing| standing.occurrence.is_open());
+            let condition = watch.condition(verdict, &labels, is_open);
+            if condition == Condition::Unknown {
+                findings.unknown.insert(labels);
+            }
+            let details = verdict.firing.get(&labels);
+            let observation =
+                Observation { condition, at, timing, standing, settling: SETTLING, has_new_details: false };
+            let change =
+                observation.apply(watch.alerts.entry(labels).or_default(), || details.cloned().unwrap_or_default());
+            let named = details
+                .filter(|_| !is_open)
+                .map(|it| AlertKey::new(source, &origin(id), &it.labels[ALERT_NAME], labels));
+            findings.changes.extend(named.or(key.cloned()).zip(change));
         }
-        !verdict.is_doubtful && at >= last.at.plus_millis(REPORT_STANDS)
+        watch.alerts.retain(|_, lifecycle| lifecycle.active_since().is_some());
+        self.reporter.write(findings).await
+    }
+
+    /// Ends the alerts of a workflow that no longer raises any.
+    async fn end_alerts(&self, id: &str) -> Result<(), Refusal> {
+        let source = source(id);
+        let open = self.reporter.standings(source).await?.into_iter().filter(|(_, it)| it.occurrence.is_open());
+        let changes = open.map(|(key, it)| (key, AlertChange::Resolved { since: it.occurrence.since })).collect();
+        self.reporter.write(Findings { source, at: clock::now(), changes, unknown: BTreeSet::new() }).await
     }
 }

@@ -12,6 +12,7 @@ use vigil_backend::{Covered, PromqlBackend, PromqlFailure, QueryFailure, SeriesL
 use vigil_index::Supervisor;
 use vigil_metrics::index::loan::BorrowingReader;
 use vigil_metrics::query::{ScopedReader, SeriesScope, SeriesSearch, TimeSpan};
+use vigil_metrics::rules::{Overlay, UnstoredSeries};
 use vigil_metrics::span_series::SpanSeries;
 use vigil_metrics::{Cardinality, Listing, Metadata, SeriesExemplars};
 use vigil_model::Class;
@@ -57,12 +58,30 @@ impl Promql {
         MissingMembers::now(&self.queries).incomplete(&self.queries.members, time)
     }
 
-    fn evaluation(&self, query: Query, times: Times, options: Options) -> impl Read<Answer> + use<> {
+    /// Evaluates the query of a rule, which also sees what recording rules have left unstored.
+    pub(crate) fn evaluate_rule(
+        &self,
+        query: Query,
+        times: Times,
+        unstored: Vec<Arc<UnstoredSeries>>,
+    ) -> SeriesRead<Answer> {
+        let description = query.text().to_owned();
+        self.request(SeriesScope::unlimited(), description, self.evaluation(query, times, Options::default(), unstored))
+    }
+
+    fn evaluation(
+        &self,
+        query: Query,
+        times: Times,
+        options: Options,
+        unstored: Vec<Arc<UnstoredSeries>>,
+    ) -> impl Read<Answer> + use<> {
         let affordable = usize::try_from(self.queries.memory.limit() / MEMORY_BYTES_PER_SAMPLE).unwrap_or(usize::MAX);
         let options = Options { samples_max: options.samples_max.min(affordable), ..options };
         move |reader: &ScopedReader<'_>, supervisor: &Supervisor| {
             let memory = RefCell::new(supervisor.reserve(0));
-            let engine = Engine { storage: reader, options, is_cancelled: &|| supervisor.is_stopped() };
+            let storage = &Overlay { stored: Some(reader), unstored: &unstored };
+            let engine = Engine { storage, options, is_cancelled: &|| supervisor.is_stopped() };
             let answer = engine.evaluate(&query, times, &|bytes| memory.borrow_mut().set(bytes))?;
             let warnings = answer.storage_warnings.clone();
             Ok(Covered::new(answer, warnings))
@@ -143,7 +162,7 @@ fn covered<T>(
 
 impl PromqlBackend for Promql {
     fn evaluate(&self, scope: SeriesScope, query: Query, times: Times, options: Options) -> SeriesRead<Answer> {
-        self.request(scope, query.text().to_owned(), self.evaluation(query, times, options))
+        self.request(scope, query.text().to_owned(), self.evaluation(query, times, options, Vec::new()))
     }
 
     fn series(&self, scope: SeriesScope, search: SeriesSearch, limit: usize) -> SeriesRead<Vec<LabelSet>> {

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use quick_cache::sync::{Cache, DefaultLifecycle};
 use quick_cache::{DefaultHashBuilder, OptionsBuilder, Weighter};
 use vigil_model::Hash;
-use vigil_traces::statistics::{Minute, RecordPlace, Steps, Summary};
+use vigil_traces::statistics::{Minute, RecordPlace, Steps};
 
 /// Each of the four shelves may hold `query.memory` divided by this.
 const MINUTES_SHARE: u64 = 8;
@@ -20,7 +20,7 @@ const ENTRIES_EXPECTED: usize = 1_024;
 pub(crate) struct SpanCache {
     pub(super) minutes: Shelf<Minute>,
     pub(super) steps: Shelf<Steps>,
-    pub(super) hours: Shelf<Summary>,
+    pub(super) hours: Shelf<Steps>,
     pub(super) copies: Shelf<Vec<RecordPlace>>,
     erasures: AtomicU64,
     spans_read: AtomicU64,

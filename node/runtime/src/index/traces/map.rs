@@ -10,6 +10,7 @@ use vigil_traces::Kind;
 use vigil_traces::statistics::{Calls, STEP_MS, Subject, Summary, step_of};
 
 use super::catalog::{Spans, times_of};
+use super::reader::Counted;
 
 impl Spans<'_> {
     /// `missing` has the members whose latest spans have not arrived.
@@ -18,7 +19,7 @@ impl Spans<'_> {
         let times = times_of(&steps);
         let mut total = Summary::default();
         let mut bytes = 0;
-        let (warnings, unlisted) = self.summaries(&steps, steps.end, &mut |_, summary| {
+        let (warnings, unlisted) = self.summaries(&steps, steps.end, Counted::AtStart, &mut |_, summary| {
             total.merge(summary);
             let before = std::mem::replace(&mut bytes, total.memory_bytes());
             bytes - before

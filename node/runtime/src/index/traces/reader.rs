@@ -10,7 +10,8 @@ use vigil_index::{QueryError, Reservation};
 use vigil_metrics::span_series::VisitSummary;
 use vigil_model::Timestamp;
 use vigil_traces::statistics::{
-    Minute, MinuteBuilder, PARENT_REACH_MINUTES, RecordPlace, STEPS_PER_MINUTE, SpanValues, Steps, Summary, minute_of,
+    Extent, Minute, MinuteBuilder, OVERNIGHT_STEPS, PARENT_REACH_MINUTES, RecordPlace, STEPS_PER_MINUTE, SpanValues,
+    Steps, Summary, minute_of,
 };
 
 use super::bodies::{self, Bodies};
@@ -33,6 +34,18 @@ pub(super) struct Reader<'a> {
     pub(super) spans_read: usize,
 }
 
+/// In which step a span counts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Counted {
+    AtStart,
+    /// A span arrives only after its end. Counted at its start, a slow one would lie before the range of an alert.
+    AtEnd,
+}
+
+fn memory_bytes(steps: &Steps) -> usize {
+    steps.values().map(Summary::memory_bytes).sum()
+}
+
 /// Widens a period by the minutes in which the parents of its spans are looked for.
 fn with_reach(minutes: &Range<i64>) -> Range<i64> {
     minutes.start - PARENT_REACH_MINUTES..minutes.end + PARENT_REACH_MINUTES
@@ -45,30 +58,44 @@ impl Spans<'_> {
         &self,
         steps: &Range<i64>,
         detailed_from: i64,
+        counted: Counted,
         visit: VisitSummary<'_>,
     ) -> Result<(Vec<String>, Vec<Missing>), QueryError> {
         if steps.is_empty() {
             return Ok(Default::default());
         }
-        let minutes = steps.start.div_euclid(STEPS_PER_MINUTE)..(steps.end - 1).div_euclid(STEPS_PER_MINUTE) + 1;
+        let first_start = if counted == Counted::AtEnd { steps.start - OVERNIGHT_STEPS } else { steps.start };
+        let minutes = first_start.div_euclid(STEPS_PER_MINUTE)..(steps.end - 1).div_euclid(STEPS_PER_MINUTE) + 1;
         let mut reader = Reader::new(self, self.catalog(&with_reach(&minutes))?);
         let mut memory = self.supervisor.reserve(0);
+        // The summaries of the steps in which spans that start later may still count.
+        let mut unfinished: BTreeMap<i64, Summary> = BTreeMap::new();
+        let mut add = |started: &Steps, until: i64| {
+            for (extent, summary) in started {
+                let step = if counted == Counted::AtEnd { extent.end } else { extent.start };
+                if steps.contains(&step) {
+                    unfinished.entry(step).or_default().merge(summary);
+                }
+            }
+            let later = unfinished.split_off(&until);
+            for (step, summary) in std::mem::replace(&mut unfinished, later) {
+                memory.grow(visit(step, &summary));
+            }
+        };
         let full_hour = |minute: &i64| minute - minute.rem_euclid(MINUTES_PER_HOUR);
         for minutes in reader.catalog.within(minutes).chunk_by(|a, b| full_hour(a) == full_hour(b)) {
             let first = full_hour(&minutes[0]);
             let hour = first..first + MINUTES_PER_HOUR;
-            if steps.start <= hour.start * STEPS_PER_MINUTE && hour.end * STEPS_PER_MINUTE <= detailed_from {
-                memory.grow(visit(first * STEPS_PER_MINUTE, &*reader.hour(hour)?));
+            let end = hour.end * STEPS_PER_MINUTE;
+            if first_start <= hour.start * STEPS_PER_MINUTE && end <= detailed_from {
+                add(&*reader.hour(hour)?, end);
                 continue;
             }
             for minute in minutes {
-                for (summary, step) in reader.steps(*minute)?.iter().zip(minute * STEPS_PER_MINUTE..) {
-                    if steps.contains(&step) {
-                        memory.grow(visit(step, summary));
-                    }
-                }
+                add(&*reader.steps(*minute)?, (minute + 1) * STEPS_PER_MINUTE);
             }
         }
+        add(&Steps::new(), steps.end);
         self.supervisor.check()?;
         tracing::debug!(minutes = reader.catalog.minutes.len(), spans_read = reader.spans_read, "summarised spans");
         Ok((reader.catalog.problems.into_iter().take(PROBLEMS_NAMED_MAX).collect(), reader.catalog.missing))
@@ -80,16 +107,21 @@ impl<'a> Reader<'a> {
         Reader { spans, cache: &spans.queries.span_cache, catalog, loaded: BTreeMap::new(), spans_read: 0 }
     }
 
-    fn hour(&mut self, minutes: Range<i64>) -> Result<Arc<Summary>, QueryError> {
+    /// The first step of the hour stands for all of its steps.
+    fn hour(&mut self, minutes: Range<i64>) -> Result<Arc<Steps>, QueryError> {
         let key = self.catalog.key(with_reach(&minutes));
         if let Some(known) = self.cache.hours.get(&key) {
             return Ok(known);
         }
-        let mut hour = Summary::default();
+        let steps = minutes.start * STEPS_PER_MINUTE..minutes.end * STEPS_PER_MINUTE;
+        let mut hour = Steps::new();
         for minute in self.catalog.within(minutes) {
-            self.steps(minute)?.iter().for_each(|step| hour.merge(step));
+            for (extent, summary) in self.steps(minute)?.iter() {
+                let end = if steps.contains(&extent.end) { steps.start } else { extent.end };
+                hour.entry(Extent { start: steps.start, end }).or_default().merge(summary);
+            }
         }
-        Ok(self.keep(&self.cache.hours, &key, hour.memory_bytes(), hour))
+        Ok(self.keep(&self.cache.hours, &key, memory_bytes(&hour), hour))
     }
 
     /// Minutes should be asked for in ascending order.
@@ -106,7 +138,7 @@ impl<'a> Reader<'a> {
         let neighbours: Vec<_> = others.map(|other| self.minute(other)).collect::<Result<_, _>>()?;
         self.cache.note_window(self.loaded.range(window).map(|(_, (_, memory))| memory.bytes()).sum());
         let steps = own.steps(&neighbours);
-        Ok(self.keep(&self.cache.steps, &key, steps.iter().map(Summary::memory_bytes).sum(), steps))
+        Ok(self.keep(&self.cache.steps, &key, memory_bytes(&steps), steps))
     }
 
     fn minute(&mut self, minute: i64) -> Result<Arc<Minute>, QueryError> {

@@ -9,6 +9,7 @@ use vigil_query::{Filter, TimeRange};
 use vigil_traces::statistics::step_of;
 
 use super::catalog::{Spans, times_of};
+use super::reader::Counted;
 use super::stored_spans;
 use crate::index::remote::Elsewhere;
 
@@ -23,7 +24,7 @@ impl SpanStatistics for Spans<'_> {
         let reported = self.queries.missing_members(Class::Metrics);
         let mut missing = self.queries.missing_members(Class::Traces);
         missing.retain(|member| reported.iter().all(|known| known.node != member.node));
-        let (mut warnings, unlisted) = self.summaries(&steps, detailed_from, visit)?;
+        let (mut warnings, unlisted) = self.summaries(&steps, detailed_from, Counted::AtEnd, visit)?;
         missing.extend(unlisted);
         // Earlier gaps lower a counter, but change no rate.
         missing.extend(self.gaps(&times_of(&(detailed_from..steps.end))));

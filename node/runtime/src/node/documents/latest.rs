@@ -90,7 +90,7 @@ pub(crate) struct Latest {
     pub(crate) conflicts: Vec<String>,
     /// The version in force.
     pub(crate) active: Option<Version>,
-    /// Since when an erasable document has been active without a break, as far as its kept activations tell.
+    /// When it was last activated. For an erasable document, since when it has been active without a break.
     pub(crate) activated: Option<Timestamp>,
     /// If a head is a deletion: the newest version with a text, which still describes the document.
     before_deletion: Option<Version>,
@@ -119,13 +119,14 @@ impl Latest {
             before_deletion = document.versions().iter().rfind(|version| !version.text.is_empty()).cloned();
         }
         let active = history.active.and_then(|id| document.version(&id)).cloned();
+        let activated = active.as_ref().and(history.activations.last()).map(|(authorship, _)| authorship.at);
         let has_unread_changes = document.unread() > 0;
         let mut latest = Latest {
             heads,
             candidates,
             conflicts,
             active,
-            activated: None,
+            activated,
             before_deletion,
             has_unread_changes,
             title: String::new(),

@@ -47,7 +47,8 @@ impl<'a> Loader<'a> {
         }
         let Some(added) = written.changes_since(earlier) else { return Ok(None) };
         let document = self.add_changes(known.excerpt().document, &added)?;
-        let active = written.choices().next_back().and_then(|(_, version)| version);
+        let last_choice = written.choices().next_back();
+        let active = last_choice.and_then(|(_, version)| version);
 
         let edits_old_version = document.unread() > 0;
         let needs_merge = document.current().is_none();
@@ -55,7 +56,7 @@ impl<'a> Loader<'a> {
         if edits_old_version || needs_merge || activates_old_version {
             return Ok(None);
         }
-        Ok(Some(History { document, activations: Vec::new(), active }))
+        Ok(Some(History { document, activations: Vec::from_iter(last_choice), active }))
     }
 
     fn add_changes(&mut self, document: Document, added: &DocumentHistory) -> Result<Document, ClusterFailure> {

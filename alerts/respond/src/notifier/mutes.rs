@@ -1,0 +1,142 @@
+//! Lists what holds notifications back, in one form for all the ways to mute.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use vigil_model::{Severity, Timestamp};
+
+use super::Notifier;
+use super::survey::is_ongoing;
+use crate::escalation::Skipped;
+use crate::{Case, Incident, Inhibition, LabelMatcher, Route};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MuteKind {
+    Silence,
+    /// `mute` or `active` of a route.
+    TimeInterval,
+    Inhibition,
+    /// Of a status page.
+    Maintenance,
+    QuietHours,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mute {
+    pub kind: MuteKind,
+    pub name: String,
+    /// What it holds back.
+    pub covers: String,
+    pub is_active: bool,
+    /// Its start and end, if it has fixed ones.
+    pub period: Option<(Timestamp, Timestamp)>,
+}
+
+impl MuteKind {
+    pub fn name(self) -> &'static str {
+        match self {
+            MuteKind::Silence => "silence",
+            MuteKind::TimeInterval => "time_interval",
+            MuteKind::Inhibition => "inhibition",
+            MuteKind::Maintenance => "maintenance",
+            MuteKind::QuietHours => "quiet_hours",
+        }
+    }
+}
+
+impl fmt::Display for Mute {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} ({})", self.kind.name().replace('_', " "), self.name)
+    }
+}
+
+impl Mute {
+    /// Describes it for the explanation of an incident.
+    pub fn sentence(&self) -> String {
+        format!("Muted now by {self}: {}.", self.covers)
+    }
+}
+
+impl Notifier {
+    /// Returns the mutes that settings and contacts define, whether they are active or not.
+    pub fn standing_mutes(&self, now: Timestamp) -> Vec<Mute> {
+        let incidents = self.incidents(now);
+        let intervals = self.settings.routes.iter().filter_map(|route| self.time_interval(route, now));
+        let inhibitions = self.settings.inhibitions.iter().map(|inhibition| {
+            let source = inhibition.sources(ongoing(&incidents)).into_values().next();
+            of_inhibition(inhibition, source.map(|place| &incidents[place]))
+        });
+        let people = self.settings.people.with_quiet_hours();
+        let quiet =
+            people.map(|person| quiet_hours(person.name.clone(), person.is_quiet(Severity::Informational, now)));
+        intervals.chain(inhibitions).chain(quiet).collect()
+    }
+
+    /// Returns all that hold a case back now, although one would be enough.
+    pub fn mutes_of(&self, case: &Case, now: Timestamp) -> Vec<Mute> {
+        let mut mutes = Vec::new();
+        for (id, until, silence) in self.incidents.silences().active(now) {
+            if silence.covers(case) {
+                let period = Some((silence.from, until));
+                let covers = matching(&silence.tests);
+                mutes.push(Mute { kind: MuteKind::Silence, name: id.to_string(), covers, is_active: true, period });
+            }
+        }
+        let incidents = self.incidents(now);
+        for inhibition in &self.settings.inhibitions {
+            let source = inhibition.inhibits(case, &inhibition.sources(ongoing(&incidents)));
+            mutes.extend(source.map(|place| of_inhibition(inhibition, Some(&incidents[place]))));
+        }
+        let destinations = self.settings.destinations_of(case, now);
+        let intervals = destinations.iter().filter_map(|to| self.time_interval(&self.settings.routes[to.route], now));
+        mutes.extend(intervals.filter(|mute| mute.is_active));
+
+        let policies = destinations.iter().filter_map(|to| self.settings.policies.get(to.policy.as_ref()?));
+        let plans = policies.flat_map(|policy| self.settings.preview(policy, case.episode.severity, now));
+        let passed_over = plans.flat_map(|plan| plan.skipped).filter_map(|skipped| match skipped {
+            Skipped::QuietHours { person } => Some(person),
+            _ => None,
+        });
+        mutes.extend(BTreeSet::from_iter(passed_over).into_iter().map(|person| quiet_hours(person, true)));
+        mutes
+    }
+
+    fn time_interval(&self, route: &Route, now: Timestamp) -> Option<Mute> {
+        let outside = (!route.active.is_empty()).then(|| format!("not {}", route.active.join(", ")));
+        let names: Vec<String> = route.mute.iter().cloned().chain(outside).collect();
+        let target = route.receiver.as_ref().or(route.policy.as_ref()).filter(|_| !names.is_empty())?;
+        let current = self.settings.muted_by(route, now);
+        Some(Mute {
+            kind: MuteKind::TimeInterval,
+            is_active: current.is_some(),
+            name: current.unwrap_or_else(|| names.join(", ")),
+            covers: format!("{} to {target}", matching(&route.tests)),
+            period: None,
+        })
+    }
+}
+
+fn ongoing(incidents: &[Incident]) -> impl Iterator<Item = (usize, &Case)> {
+    incidents.iter().enumerate().filter(|(_, incident)| is_ongoing(incident)).map(|(place, it)| (place, &*it.case))
+}
+
+fn of_inhibition(inhibition: &Inhibition, source: Option<&Incident>) -> Mute {
+    let mut covers = matching(&inhibition.target);
+    if !inhibition.equal.is_empty() {
+        covers = format!("{covers} with the same {}", inhibition.equal.join(", "));
+    }
+    let name = source.map_or_else(|| matching(&inhibition.source), |source| source.case.episode.title.clone());
+    Mute { kind: MuteKind::Inhibition, name, covers, is_active: source.is_some(), period: None }
+}
+
+fn quiet_hours(name: String, is_active: bool) -> Mute {
+    let covers = "this person's pages below their `wake_for`".to_owned();
+    Mute { kind: MuteKind::QuietHours, name, covers, is_active, period: None }
+}
+
+fn matching(tests: &[LabelMatcher]) -> String {
+    if tests.is_empty() {
+        return "every incident".to_owned();
+    }
+    tests.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
+}
