@@ -7,7 +7,7 @@
   import { href, navigate } from '$lib/nav';
   import { Card, ErrorMessage, Field, Notice, toast } from '$lib/ui';
   import { KIND, STATES, tryCheck } from './api';
-  import { fieldsOf, suggestId, toContent, toText, typeOf, TYPES, type Content, type FormField } from './form';
+  import { fieldsOf, keyIn, suggestId, toContent, toText, typeOf, TYPES, type Content, type FormField } from './form';
 
   /** Without `stored`, it adds a check. */
   let { stored }: { stored?: Details<Content> } = $props();
@@ -56,7 +56,8 @@
     required={field.key === type || field.key === 'server'}
     options={field.choices?.map((value) => ({ value, label: { true: 'Yes', false: 'No' }[value] ?? value }))}
     bind:value={
-      () => edits[field.key] ?? toText(field, original[field.key]), (value) => (edits[field.key] = value ?? '')
+      () => edits[field.key] ?? toText(field, original[keyIn(original, field)]),
+      (value) => (edits[field.key] = value ?? '')
     }
   />
 {/snippet}

@@ -10,6 +10,7 @@ export const REFRESH_MS = 5000;
 /** In the order in which they need attention. */
 export const STATES: Record<CheckState, { label: string; tone: Tone }> = {
   down: { label: 'Down', tone: 'bad' },
+  degraded: { label: 'Degraded', tone: 'bad' },
   failing: { label: 'Failing', tone: 'warn' },
   unreachable: { label: 'Unreachable from here', tone: 'warn' },
   silent: { label: 'Silent', tone: 'warn' },

@@ -4,6 +4,8 @@ export type Content = Record<string, unknown>;
 
 export interface FormField {
   key: string;
+  /** Another key for the same setting, which wins if a document has both. */
+  alias?: string;
   label: string;
   placeholder?: string;
   hint?: string;
@@ -20,7 +22,13 @@ const VERIFY: FormField = { key: 'verify', label: 'Verify the certificate', choi
 const timing = (interval: string): FormField[] => [
   { key: 'interval', label: 'Interval', placeholder: interval },
   { key: 'timeout', label: 'Timeout', placeholder: '10s' },
-  { key: 'confirm', label: 'Confirmation period', placeholder: '1m', hint: 'For how long a site must see it fail.' },
+  {
+    key: 'confirm',
+    alias: 'for',
+    label: 'Confirmation period',
+    placeholder: '1m',
+    hint: 'For how long a site must see it fail.',
+  },
 ];
 
 /** The first field of each type is its target. */
@@ -79,6 +87,7 @@ export const TYPES: Record<string, { label: string; fields: FormField[] }> = {
       { key: 'heartbeat', label: 'Period or cron expression', placeholder: '1h or 0 2 * * *' },
       { key: 'time_zone', label: 'Time zone of the expression', placeholder: 'UTC' },
       { key: 'grace', label: 'Grace time', placeholder: '5m', hint: 'How late a call may be.' },
+      { key: 'for', label: 'Confirmation period', placeholder: '0s', rare: true },
     ],
   },
 };
@@ -86,6 +95,20 @@ export const TYPES: Record<string, { label: string; fields: FormField[] }> = {
 const COMMON: FormField[] = [
   { key: 'sites', label: 'Sites', shape: 'list', placeholder: 'All', hint: 'One on each line.', rare: true },
   { key: 'labels', label: 'Labels of its incidents', shape: 'map', placeholder: 'team: shop', rare: true },
+  {
+    key: 'keep_firing_for',
+    label: 'Recovery period',
+    placeholder: '3 probes, from 1m to 5m',
+    hint: 'For how long it must be up to end its incident.',
+    rare: true,
+  },
+  {
+    key: 'flap_window',
+    label: 'Flap window',
+    placeholder: '5m',
+    hint: 'A relapse within this time continues the incident.',
+    rare: true,
+  },
   { key: 'quorum', label: 'Sites that must agree', placeholder: 'A majority', rare: true },
   { key: 'severity', label: 'Severity', choices: ['high', 'critical', 'medium', 'low', 'informational'], rare: true },
 ];
@@ -93,6 +116,9 @@ const COMMON: FormField[] = [
 export const fieldsOf = (type: string) => [...TYPES[type].fields, ...COMMON];
 
 export const typeOf = (content: Content) => Object.keys(TYPES).find((type) => type in content) ?? 'http';
+
+/** The key under which a document has a field. */
+export const keyIn = (content: Content, { key, alias }: FormField) => (alias && alias in content ? alias : key);
 
 export function toText({ shape, choices }: FormField, value: unknown): string {
   if (choices) return choices.find((choice) => choice.toLowerCase() === String(value).toLowerCase()) ?? choices[0];
@@ -122,8 +148,8 @@ function fromText({ shape, choices }: FormField, text: string): unknown {
 export function toContent(type: string, stored: Content, edits: Record<string, string>): Content {
   const fields = [{ key: 'name', label: '' }, ...fieldsOf(type)];
   const values = fields.map((field) => [
-    field.key,
-    field.key in edits ? fromText(field, edits[field.key]) : stored[field.key],
+    keyIn(stored, field),
+    field.key in edits ? fromText(field, edits[field.key]) : stored[keyIn(stored, field)],
   ]);
   return Object.fromEntries(values.filter(([, value]) => value !== undefined));
 }

@@ -7,7 +7,7 @@
   import { Time } from '$lib/ui';
   import { incidentPath, type Incident } from './api';
   import IncidentSeverity from './IncidentSeverity.svelte';
-  import { describeIncident, describeLabels, eventLabels } from './labels';
+  import { describeIncident, describeLabels, eventLabels, describeState } from './labels';
 
   let { incidents, selected }: { incidents: Incident[]; selected?: SvelteSet<string> } = $props();
 
@@ -51,7 +51,7 @@
           <span class="mono muted">{describeLabels(eventLabels(incident))}</span>
         </span>
         <span class="pair">
-          <span class:open={incident.state === 'open'}>{capitalize(incident.state)}</span>
+          <span class:open={incident.state === 'open'}>{capitalize(describeState(incident))}</span>
           <span class="note">{owner(incident)}</span>
         </span>
         <span class="pair end">

@@ -20,7 +20,7 @@
   import DecisionDialog from './DecisionDialog.svelte';
   import Evidence from './Evidence.svelte';
   import IncidentSeverity from './IncidentSeverity.svelte';
-  import { describeLabels, eventLabels } from './labels';
+  import { describeLabels, eventLabels, describeState } from './labels';
   import NotificationsCard from './NotificationsCard.svelte';
   import OwnerCard from './OwnerCard.svelte';
   import Timeline from './Timeline.svelte';
@@ -54,7 +54,7 @@
       {@const labels = describeLabels(eventLabels(incident))}
       <div class="facts">
         <IncidentSeverity severity={incident.severity} />
-        <strong role="status">{capitalize(incident.state)}</strong>
+        <strong role="status">{capitalize(describeState(incident))}</strong>
         {#if labels}<span class="mono">{labels}</span>{/if}
         <span>Started <Time value={incident.from} format="ago" /></span>
         {#if !incident.alert}<span>{plural(incident.events, 'event')}</span>{/if}

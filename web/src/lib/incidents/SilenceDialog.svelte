@@ -39,7 +39,7 @@
   const create = action(async () => {
     const silence = await api.post<Silence>('/v1/silences', { tests, comment: form.comment, ...period() });
     open = false;
-    toast(`Silence created. It ends ${formatZoned(silence.until, 'datetime')}.`);
+    toast(`Silence created. ${silence.warning ?? `It ends ${formatZoned(silence.until, 'datetime')}`}.`);
     onchange();
   });
 </script>

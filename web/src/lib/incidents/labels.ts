@@ -30,3 +30,7 @@ export const DURATIONS = [
   { value: '7d', label: '7 days', ms: 7 * 86_400_000 },
   { value: '30d', label: '30 days', ms: 30 * 86_400_000 },
 ];
+
+/** The state, with the phase of an alert that does not simply fire. */
+export const describeState = ({ state, phase }: Incident) =>
+  !phase || phase === 'firing' || phase === 'resolved' ? state : `${state}, ${phase}`;

@@ -3,6 +3,7 @@
   import { page } from '$app/state';
   import { api } from '$lib/api';
   import { action } from '$lib/api/resource.svelte';
+  import type { RulesStored } from '$lib/api/types';
   import { guardUnsaved } from '$lib/documents/unsaved';
   import YamlEditor from '$lib/documents/YamlEditor.svelte';
   import { keepOnSignIn, setParams } from '$lib/nav';
@@ -11,6 +12,7 @@
   import { isMetricFile, rulePath, type RuleDetails } from './api';
   import Backtest from './Backtest.svelte';
   import Conflict from './Conflict.svelte';
+  import Faults from './Faults.svelte';
 
   let { rule, onchange }: { rule: RuleDetails; onchange: () => Promise<void> } = $props();
 
@@ -41,9 +43,12 @@
     document.querySelector<HTMLElement>('textarea[aria-label="Rule YAML"]')?.focus();
   }
 
+  // The editor compares only rules about events with the stored data.
+  let warnings = $state.raw<RulesStored['warnings']>([]);
   const save = action(async (activate: boolean) => {
     if (!needsSaving) return;
-    await api.put(`/v1${rulePath(rule.id)}`, { text, base: draft?.base ?? heads, activate });
+    const saved = await api.put<RulesStored>(`/v1${rulePath(rule.id)}`, { text, base: draft?.base ?? heads, activate });
+    warnings = isMetricFile(rule) ? saved.warnings : [];
     await onchange();
     draft = undefined;
     if (page.url.searchParams.has('yaml')) await setParams({ yaml: null, base: null }, { replace: true });
@@ -67,6 +72,7 @@
       if they change the same line.
     </Notice>
   {/if}
+  <Faults faults={warnings} tone="warn" title="Saved with warnings" />
   <ErrorMessage error={save.error} />
   {#if canEdit}
     {@const idle = !needsSaving || save.busy}

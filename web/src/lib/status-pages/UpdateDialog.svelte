@@ -17,7 +17,7 @@
   let open = $state(false);
   let isMaintenance = $state(false);
   let notice = $state.raw<Announcement>();
-  let form = $state({ title: '', text: '', stage: '', impact: '', from: '', until: '', mails: true });
+  let form = $state({ title: '', text: '', stage: '', impact: '', from: '', until: '', every: '', mails: true });
   let affected = $state<Record<string, boolean>>({});
   /** The window as it was shown. Only an end that was changed is sent, since the fields drop the seconds. */
   let shown = { from: '', until: '' };
@@ -38,6 +38,7 @@
       impact: notice?.state ?? 'partial_outage',
       from: shown.from || toWall(Date.now()),
       until: shown.until || toWall(Date.now() + HOUR),
+      every: notice?.every_days ? `${notice.every_days}d` : '',
       mails: true,
     };
     affected = Object.fromEntries(page.view.components.map(({ name }) => [name, !!notice?.components.includes(name)]));
@@ -57,7 +58,7 @@
       components: Object.keys(affected).filter((name) => affected[name]),
       quiet: !form.mails,
       ...(isMaintenance
-        ? { from: changed('from'), until: changed('until') }
+        ? { from: changed('from'), until: changed('until'), every: form.every || undefined }
         : { impact: form.impact as StatusPageImpact }),
     });
     open = false;
@@ -93,6 +94,13 @@
     <div class="pair">
       <Field label="Start ({zoneName()})" type="datetime-local" required bind:value={form.from} />
       <Field label="End ({zoneName()})" type="datetime-local" required bind:value={form.until} />
+      <Field
+        label="Repeat every"
+        placeholder="7d"
+        hint="Whole days. It repeats until you cancel it."
+        required={!!notice?.every_days}
+        bind:value={form.every}
+      />
     </div>
   {/if}
   <fieldset>

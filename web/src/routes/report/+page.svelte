@@ -5,7 +5,9 @@
   import { resource } from '$lib/api/resource.svelte';
   import type * as Api from '$lib/api/types';
   import { capitalize, formatNumber, formatTimesIn, sentence } from '$lib/format';
+  import Pager from '$lib/incidents/Pager.svelte';
   import { href, setParams } from '$lib/nav';
+  import { rulePath } from '$lib/rules/api';
   import Marked from '$lib/search/Marked.svelte';
   import { formatNanos } from '$lib/traces/format';
   import { Card, Loaded, Notice, Page, Table } from '$lib/ui';
@@ -38,7 +40,7 @@
     <p class="note">Changes compare this period with the equally long one before it.</p>
   </div>
   <Loaded resource={report}>
-    {#snippet children({ warnings, sections })}
+    {#snippet children({ warnings, sections, rules_without_data })}
       {#each warnings as warning (warning)}<Notice tone="warn">{sentence(warning)}</Notice>{/each}
       {#each sections as { title, measure, items } (title)}
         {@const format = measure === 'latency' ? formatNanos : formatNumber}
@@ -60,6 +62,20 @@
           {/if}
         </Card>
       {/each}
+      {#if rules_without_data?.length}
+        <Card title="Rules whose data has never arrived">
+          <Pager items={rules_without_data}>
+            {#snippet children(rows)}
+              <Table label="Rules without data" columns={['Rule']} {rows}>
+                {#snippet row({ id, title })}
+                  <th scope="row"><a href={href(rulePath(id))}>{title}</a></th>
+                {/snippet}
+                {#snippet detail({ reason })}{sentence(reason)}{/snippet}
+              </Table>
+            {/snippet}
+          </Pager>
+        </Card>
+      {/if}
     {/snippet}
   </Loaded>
 </Page>

@@ -1,7 +1,10 @@
 <!-- Silences: what each matches, who created it and why. -->
 <script lang="ts">
+  import { api } from '$lib/api';
   import { resource } from '$lib/api/resource.svelte';
-  import { listSilences, type Silence } from '$lib/incidents/api';
+  import type { Silences } from '$lib/api/types';
+  import { capitalize } from '$lib/format';
+  import type { Silence } from '$lib/incidents/api';
   import EndSilence from '$lib/incidents/EndSilence.svelte';
   import Pager from '$lib/incidents/Pager.svelte';
   import SilenceDialog from '$lib/incidents/SilenceDialog.svelte';
@@ -11,7 +14,10 @@
   import { zoneName } from '$lib/time-zone';
   import { Card, Empty, Loaded, Page, Table, Time } from '$lib/ui';
 
-  const silences = resource(listSilences, { live: ['silences'], everyMs: 30_000 });
+  const silences = resource((signal) => api.get<Silences>('/v1/silences', { signal }), {
+    live: ['silences'],
+    everyMs: 30_000,
+  });
   const canEdit = $derived(session.can('operate'));
   const columns = $derived([
     ...['Matchers', 'Reason', 'Created by', `Start (${zoneName()})`, `End (${zoneName()})`],
@@ -64,7 +70,7 @@
     {#if canEdit}<button type="button" class="button primary" onclick={() => dialog.show()}>New silence</button>{/if}
   {/snippet}
   <Loaded resource={silences}>
-    {#snippet children(all)}
+    {#snippet children({ silences: all, mutes })}
       {@const current = all.filter(({ state }) => state !== 'expired')}
       {@const expired = all.filter(({ state }) => state === 'expired')}
       <Card title="Active and scheduled" flush>
@@ -76,6 +82,20 @@
           </Empty>
         {/if}
       </Card>
+      {#if mutes.length}
+        <Card title="Also muted by" flush>
+          <Table label="Other mutes" columns={['Name', 'Kind', 'When', 'What']} rows={mutes}>
+            {#snippet row({ name, kind, active, from, covers })}
+              <th scope="row" class="text">{name}</th>
+              <td>{capitalize(kind.replace('_', ' '))}</td>
+              <td>
+                {#if active}Now{:else if from}<Time value={from} />{:else}Not now{/if}
+              </td>
+              <td class="text">{covers}</td>
+            {/snippet}
+          </Table>
+        </Card>
+      {/if}
       {#if expired.length}
         <Card title="Expired" flush>
           <Pager items={expired}>

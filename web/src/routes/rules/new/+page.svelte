@@ -47,10 +47,11 @@
         throw new Error(`A rule with the ID \`${id}\` exists. Choose another ${edited ? 'ID' : 'title'}.`);
       }
     }
-    const [id] = idsOf(await storeRules(rules, true));
+    const report = await storeRules(rules, true);
+    const [id] = idsOf(report);
     created = true;
     await navigate(rulePath(id));
-    toast('Rule created and enabled');
+    toast(['Rule created and enabled', ...report.warnings.slice(0, 1).map(({ message }) => message)].join('. '));
   });
 
   function submit(event: SubmitEvent) {
