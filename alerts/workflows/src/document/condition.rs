@@ -139,6 +139,12 @@ impl Threshold {
         format!("{}(({metric})[{window}s:{}s])", self.function.unwrap_or("avg_over_time"), (window / 60).max(1))
     }
 
+    /// Returns how far back it reads: the window, and the ranges of its expression.
+    pub fn reach(&self) -> Duration {
+        let query = vigil_promql::Query::parse(&self.promql());
+        query.map_or(self.window, |query| Duration::from_millis(query.reach_ms().unsigned_abs()))
+    }
+
     /// Returns the milliseconds between two evaluations.
     pub fn interval(&self) -> i64 {
         (millis(self.window) / 60).clamp(1_000, 60_000)

@@ -84,12 +84,12 @@ impl Watch {
         }
     }
 
-    fn note_lack(&mut self, verdict: &Verdict, window: Duration, at: Timestamp) {
+    fn note_lack(&mut self, verdict: &Verdict, reach: Duration, at: Timestamp) {
         self.lacks_since = verdict.is_doubtful.then(|| self.lacks_since.unwrap_or(at));
         let Some(lacks_since) = self.lacks_since else { return self.independent.clear() };
         self.independent.retain(|labels| self.alerts.contains_key(labels));
         let is_independent = |labels: &&GroupKey| {
-            at >= lacks_since.plus(window)
+            at >= lacks_since.plus(reach)
                 || self.alerts.get(labels).and_then(Lifecycle::active_since) > Some(lacks_since)
         };
         self.independent.extend(verdict.firing.keys().filter(is_independent));
@@ -156,8 +156,8 @@ async fn evaluate(workflows: Workflows, active: Active, mut watch: Watch, instan
         Trigger::Thresholds => workflows.report(id, &workflow.timing, &verdict, &mut watch, instant).await,
         _ => workflows.end_alerts(id).await,
     };
-    let window = workflow.thresholds.iter().map(|threshold| threshold.window).max().unwrap_or_default();
-    watch.note_lack(&verdict, window, instant);
+    let reach = workflow.thresholds.iter().map(Threshold::reach).max().unwrap_or_default();
+    watch.note_lack(&verdict, reach, instant);
 
     let problem = reported.err().map(Problem::from).or(verdict.problem.take());
     watch.trouble = match problem {
