@@ -73,10 +73,11 @@ fn two_nodes_of_one_site_have_one_vote() {
 }
 
 #[test]
-fn a_silent_site_is_never_up_and_still_counts_for_the_majority() {
-    let ledger = ledger_of(&[(1, 200, DOWN), (2, 100, Health::Up), (3, 1, Health::Up)]);
-    assert_eq!(states(&ledger, 201, &[2]), (Verdict::Unknown, vec![Unreachable, Silent, Silent]));
-    assert_eq!(states(&ledger, 251, &[]), (Verdict::Unknown, vec![Unreachable, Silent, Silent]));
+fn silent_sites_are_awaited_before_the_last_one_decides_alone() {
+    let ledger = ledger_of(&[(1, 150, DOWN), (2, 100, Health::Up), (3, 0, Health::Up)]);
+    assert_eq!(states(&ledger, 160, &[2]), (Verdict::Unknown, vec![Unreachable, Silent, Silent]));
+    assert_eq!(states(&ledger, 201, &[2]), (Verdict::Down, vec![Down, Silent, Silent]));
+    assert_eq!(states(&ledger, 251, &[]), (Verdict::Down, vec![Down, Silent, Silent]));
     assert_eq!(outlook(&ledger, 251, &[]).quorum, 2);
 }
 
