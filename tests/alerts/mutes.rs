@@ -37,10 +37,11 @@ fn all_mutes_are_listed_explained_and_tested_and_maintenance_recurs() {
 
     let incident = get(site, "/v1/incidents?label=check=job")["incidents"][0]["id"].clone();
     let why = format!("alerts why {}", incident.as_str().expect("an id"));
-    let silence = get(site, "/v1/silences")["silences"][0]["id"].clone();
-    for command in ["silence list", "alerts test-route check=job", &why] {
+    for (command, silence) in
+        [("silence list", "planned"), ("alerts test-route check=job", "silence"), (&why, "planned")]
+    {
         let text = printed(site, command);
-        for mute in [&silence.as_str().expect("an id")[..8], "always", "inhibition", "Patching"] {
+        for mute in [silence, "always", "inhibition", "Patching"] {
             assert!(text.contains(mute), "`{command}` lacks {mute}: {text}");
         }
     }

@@ -22,6 +22,14 @@ fn activate(site: &Site, path: &str, text: &str) {
     site.put(&format!("/v1/documents/{path}"), &json!({"text": text, "activate": true}));
 }
 
+fn fail_briefly(site: &Site, job: &str) {
+    let url = site.post(&format!("/v1/checks/{job}/url"), "{}").1["url"].as_str().expect("a URL").to_owned();
+    for signal in ["fail", "0"] {
+        let path = format!("{}/{signal}", &url[url.find("/v1/").expect("a path")..]);
+        assert_eq!(site.client().get(&path, &[]).expect("reachable").status, 204);
+    }
+}
+
 #[test]
 fn a_crash_loop_is_one_outage_that_reaches_the_second_person() {
     let (first, second, clock) = (Receiver::start(), Receiver::start(), TestClock::start());
@@ -90,13 +98,38 @@ fn the_last_of_three_sites_reports_a_target_and_a_brief_failure_of_a_job() {
     assert!(json!(page_about("shop")).to_string().contains("nothing is heard from b, c"));
 
     clock.advance(Duration::from_secs(60));
-    let url = site.post("/v1/checks/job/url", "{}").1["url"].as_str().expect("a URL").to_owned();
-    for signal in ["fail", "0"] {
-        let path = format!("{}/{signal}", &url[url.find("/v1/").expect("a path")..]);
-        assert_eq!(site.client().get(&path, &[]).expect("reachable").status, 204);
-    }
+    fail_briefly(site, "job");
     site.wait("the job is reported", |_| page_about("job").is_some());
     site.hurry("and has recovered", |site| incidents(site, "job") == ["resolved"]);
+}
+
+#[test]
+fn a_brief_failure_is_reported_although_its_group_has_just_been_notified() {
+    let (receiver, clock) = (Receiver::start(), TestClock::start());
+    let cluster = Cluster::with_clock(&clock, &[("a", &settings(&receiver))]);
+    let site = &cluster.sites[0];
+    let jobs = ["backup", "invoices"];
+    for job in jobs {
+        save(site, job, &json!({"heartbeat": "1h"}));
+    }
+    clock.advance(Duration::from_secs(60 - clock.now().as_secs() % 60));
+    for job in jobs {
+        fail_briefly(site, job);
+        site.wait(job, |_| json!(pages(&receiver)).to_string().contains(job));
+    }
+}
+
+#[test]
+fn a_full_node_reports_a_target() {
+    let receiver = Receiver::start();
+    let cluster = Cluster::with_settings(&[("a", &(settings(&receiver) + "\nstorage: {max_disk: 64MiB}"))]);
+    let site = &cluster.sites[0];
+    let server = WebServer::start("127.0.0.1");
+    save(site, "shop", &json!({"http": server.url("/"), "interval": "1s", "timeout": "60s", "for": "0s"}));
+    std::fs::write(site.dir.join("ballast"), vec![1; 70 << 20]).expect("writable");
+    site.wait("it is full", |site| get(site, "/v1/incidents?rule=vigil.member.full")["incidents"][0].is_object());
+    drop(server);
+    site.wait("it pages", |_| pages(&receiver).iter().any(|page| page["title"] == "shop is down"));
 }
 
 #[test]
@@ -114,10 +147,10 @@ fn five_hundred_checks_that_fail_together_take_a_few_messages() {
     assert!(imported.status.success(), "{imported:?}");
     let all = |site: &Site| get(site, "/v1/incidents?limit=1000")["incidents"].as_array().cloned().unwrap_or_default();
     site.wait("all are open, and the first are sent", |site| all(site).len() == 500 && !pages(&receiver).is_empty());
-    clock.advance(Duration::from_secs(300));
     for incident in all(site).iter().step_by(83) {
         let path = format!("/v1/incidents/{}", incident["id"].as_str().expect("an id"));
         site.hurry("it is sent", |site| get(site, &path)["timeline"].to_string().contains("\"told\""));
     }
-    assert!(pages(&receiver).len() <= 4, "{} messages", pages(&receiver).len());
+    // One for each `group_wait` while further checks fail.
+    assert!(pages(&receiver).len() <= 25, "{} messages", pages(&receiver).len());
 }

@@ -25,6 +25,8 @@ struct Alert {
     history: History,
     /// Those of its latest episode.
     details: Option<Arc<AlertDetails>>,
+    /// The event that they were read from. It is not read again, because it may have left this node since.
+    details_of: Option<EventId>,
     /// The runs that have been handed out as the beginning of a case.
     with_case: BTreeSet<Timestamp>,
     /// Whether this node lacks the data to decide about it. Other nodes may have it.
@@ -112,8 +114,9 @@ impl AlertBook {
 
     /// Makes [`AlertBook::changed_cases`] read the details again of the alerts that have such an event.
     pub fn relabel(&mut self, is_affected: impl Fn(&EventId) -> bool) {
-        for (key, alert) in &self.alerts {
+        for (key, alert) in &mut self.alerts {
             if alert.history.spells().iter().any(|spell| spell.evidence().any(|event| is_affected(&event))) {
+                alert.details_of = None;
                 self.changed.insert(key.clone(), Timestamp::MIN);
             }
         }
@@ -126,7 +129,11 @@ impl AlertBook {
             let Some(alert) = self.alerts.get_mut(&key) else { continue };
             alert.with_case.retain(|since| alert.history.has_run(*since));
             for spell in alert.history.spells().iter().filter(|spell| spell.last_run() >= earliest) {
-                alert.details = spell.evidence().rev().find_map(|event| read(&event)).map(Arc::new);
+                let with_details = |event| {
+                    let known = alert.details.clone().filter(|_| alert.details_of == Some(event));
+                    Some((event, known.or_else(|| read(&event).map(Arc::new))?))
+                };
+                (alert.details_of, alert.details) = spell.evidence().rev().find_map(with_details).unzip();
                 let Some(case) = spell.case(&key, alert.details.clone(), alert.is_unknown) else { continue };
                 let absorbed = spell.later_runs.iter().filter(|since| alert.with_case.remove(since));
                 cases.extend(absorbed.map(|since| superseded(&case, key.incident(*since))));

@@ -147,7 +147,7 @@ impl Topic {
             Occasion::Page => pending_since,
             Occasion::NewIncident => {
                 let after_grouping = pending_since.plus_millis(route.wait);
-                if self.may_skip_interval(survey) {
+                if self.may_skip_interval(survey) || settings.groups_checks(route) && self.has_new_check(survey) {
                     after_grouping
                 } else {
                     after_grouping.max(self.after_last(route.interval))
@@ -202,6 +202,15 @@ impl Topic {
         let has_news = self.entries.iter().any(|entry| entry.kind == NotificationKind::First && is_news(entry));
         let opens_thread = !self.is_known_to_go_on(survey) && has_news;
         opens_thread || self.was_last_notification_full()
+    }
+
+    /// Checks that fail in the same minute may be unrelated, and an outage may be over before the interval is.
+    fn has_new_check(&self, survey: &Survey) -> bool {
+        let mut new = self.entries.iter().filter(|entry| entry.kind == NotificationKind::First);
+        new.any(|entry| {
+            let incident = &survey.incidents[entry.incident];
+            incident.case.check().is_some() && (entry.last.is_none() || has_relapsed_since(incident, entry.last))
+        })
     }
 
     /// Returns the time `millis` after the last notification, or the earliest time if there was none.

@@ -11,7 +11,7 @@ use super::steps::When;
 use super::survey::{Escalation, NotificationKind, Suppression, Survey};
 use super::topic::{Entry, Topic};
 use super::withheld::Progress;
-use super::{Mute, Notifier};
+use super::{Mute, MuteKind, Notifier};
 use crate::action::{ActionKind, Decision, NoticeRecord, Recorded};
 use crate::escalation::StepRecord;
 use crate::incidents::{Incident, State, TimelineEntry};
@@ -28,7 +28,10 @@ impl Notifier {
         let mut sentences = vec![self.state(incident)];
         sentences.extend(phase(incident).map(str::to_owned));
         if !incident.state.is_over() {
-            sentences.extend(self.mutes_of(&incident.case, now).iter().map(Mute::sentence));
+            let is_its_state =
+                |mute: &Mute| mute.kind == MuteKind::Silence && matches!(incident.state, State::Silenced { .. });
+            let mutes = self.mutes_of(&incident.case, now);
+            sentences.extend(mutes.iter().filter(|mute| !is_its_state(mute)).map(Mute::sentence));
         }
         if incident.case.at_least {
             let count = incident.case.episode.count;

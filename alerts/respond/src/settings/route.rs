@@ -142,6 +142,12 @@ impl Settings {
         outside.then(|| format!("not {}", route.active.join(", ")))
     }
 
+    /// Whether the route groups by rule, and counts the checks that fail together as one rule.
+    pub(crate) fn groups_checks(&self, route: &Route) -> bool {
+        let is_by_rule = matches!(&route.group_by, GroupBy::Labels(names) if names.iter().any(|name| name == "rule"));
+        is_by_rule && self.group_checks.unwrap_or(!self.has_earlier_defaults)
+    }
+
     /// Returns the topic of an incident on a route. It is the same on all nodes with equal settings.
     pub(crate) fn topic(&self, route: &Route, receiver: &str, case: &Case, incident: &IncidentId) -> TopicId {
         let mut text = format!("{}\n{receiver}", route.tests.len());
@@ -155,10 +161,7 @@ impl Settings {
             GroupBy::Labels(names) => {
                 for name in names {
                     add(name);
-                    if name == "rule"
-                        && case.check().is_some()
-                        && self.group_checks.unwrap_or(!self.has_earlier_defaults)
-                    {
+                    if name == "rule" && case.check().is_some() && self.groups_checks(route) {
                         add(&failing_together(case));
                     } else {
                         add(case.grouping_value(name));
@@ -172,7 +175,7 @@ impl Settings {
 }
 
 /// Returns what checks have in common that began to fail in the same minute. All checks cannot be one group: a new
-/// outage would wait for the group's interval, and join a thread that somebody has acknowledged.
+/// outage would join a thread that somebody has acknowledged.
 fn failing_together(case: &Case) -> String {
     let minute = case.episode.from.millis().div_euclid(super::MINUTE);
     format!("{} {} {minute}", Case::CHECK_ORIGIN, case.episode.severity)

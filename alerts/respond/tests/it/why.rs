@@ -38,11 +38,12 @@ route:
         &world,
         &ids[0],
         &expect![[r#"
-        It is open and not acknowledged.
-        ops will next be notified at 2026-12-18T12:00:05.25Z.
-        night/teams is not notified now: the route is muted during `days`.
-        night/slack is not notified now: the route is muted during `days`.
-    "#]],
+            It is open and not acknowledged.
+            Muted now by time interval (days): rule!="test" to night.
+            ops will next be notified at 2026-12-18T12:00:05.25Z.
+            night/teams is not notified now: the route is muted during `days`.
+            night/slack is not notified now: the route is muted during `days`.
+        "#]],
     );
     world.run_to(60);
     world.see(0, site);
@@ -52,6 +53,8 @@ route:
         &ids[0],
         &expect![[r#"
             It is open and not acknowledged.
+            Muted now by inhibition (site-down holds): rule="disk".
+            Muted now by time interval (days): rule!="test" to night.
             ops was notified at 2026-12-18T12:00:05.694Z by site-1, first in the order.
             ops is not notified while the incident "site-down holds" is active.
             night/teams is not notified while the incident "site-down holds" is active.
@@ -63,6 +66,7 @@ route:
         &ids[1],
         &expect![[r#"
             It is open and not acknowledged.
+            Muted now by time interval (days): rule!="test" to night.
             ops was notified at 2026-12-18T12:01:05.578Z by site-2, first in the order.
             night/teams is not notified now: the route is muted during `days`.
             night/slack is not notified now: the route is muted during `days`.
@@ -86,6 +90,8 @@ route:
         &ids[0],
         &expect![[r#"
             It is acknowledged by ann until 2026-12-18T13:00:00Z.
+            Muted now by inhibition (site-down holds): rule="disk".
+            Muted now by time interval (days): rule!="test" to night.
             ops was notified at 2026-12-18T12:00:05.694Z by site-1, first in the order.
             ops gets no further notifications in this state.
             night/teams gets no further notifications in this state.
@@ -97,6 +103,7 @@ route:
         &ids[1],
         &expect![[r#"
             It is silenced until 2026-12-18T12:10:00Z by a silence of ann.
+            Muted now by time interval (days): rule!="test" to night.
             ops was notified at 2026-12-18T12:01:05.578Z by site-2, first in the order.
             night/teams gets no further notifications in this state.
             night/slack gets no further notifications in this state.

@@ -67,8 +67,12 @@ impl Reporter {
             record(at, |fields| details.write(fields))
                 .or_else(|_| record(at, |fields| shortened(details).write(fields)))
         };
-        let events = alerts.iter().map(event).collect::<Result<_, _>>()?;
-        self.append(Class::Logs, events).await
+        let events = || alerts.iter().map(event).collect::<Result<_, _>>();
+        match self.append(Class::Logs, events()?).await {
+            // A full node must still raise alerts, and only findings have a reserve.
+            Err(Refusal::NoSpace(_)) => self.append(Class::Findings, events()?).await,
+            outcome => outcome,
+        }
     }
 
     /// Writes reports. They are in the book when it returns, so that the next evaluation does not repeat them.

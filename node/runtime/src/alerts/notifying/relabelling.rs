@@ -48,8 +48,7 @@ impl Responder {
         }
         self.forget_destroyed_actions();
         // Other cases keep their labels: the rest of their evidence may have expired since.
-        let erasures = control.erasures();
-        self.relabel_where(|id| id.class == Class::Logs && erasures.contains(id) && !before.contains(id));
+        self.relabel_where(is_newly_erased);
     }
 
     /// Drops silences and decisions once the log has lost them, so that a legal hold keeps them here too. This node's

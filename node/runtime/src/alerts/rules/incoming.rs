@@ -218,7 +218,7 @@ mod tests {
     /// Returns the snapshot after storing these texts.
     fn stored(texts: &[&str]) -> RulesSnapshot {
         let texts: Vec<RuleText> = texts.iter().map(|one| text(one)).collect();
-        let accepted = accept(&RulesSnapshot::default(), &texts);
+        let accepted = accept(&RulesSnapshot::default(), &texts, Splitting::Never);
         assert_eq!(accepted.response.refused, []);
         let latest = |ValidText { id, text }| (id, Arc::new(Latest::of_text(&KIND, &text.text)));
         RulesSnapshot::default().next(Arc::new(accepted.texts.into_iter().map(latest).collect()))
@@ -227,7 +227,7 @@ mod tests {
     #[test]
     fn no_text_takes_over_the_rule_of_another() {
         let refused = |snapshot: &RulesSnapshot, new: &str| {
-            let response = accept(snapshot, &[text(new)]).response;
+            let response = accept(snapshot, &[text(new)], Splitting::Never).response;
             response.refused.into_iter().map(|fault| fault.message).collect::<Vec<_>>()
         };
         let both = format!("{CHAIN}---\n{BASE}");
