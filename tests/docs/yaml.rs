@@ -45,6 +45,8 @@ fn problems(sandbox: &mut Sandbox, text: &str) -> Option<String> {
         _ if FOREIGN.contains(&key) => return None,
         _ if CHANNELS.contains(&key) => (["config", "check"], "alerts:\n  receivers:\n    example:\n", "      "),
         _ if key.starts_with("- ") => (["config", "check"], "pipeline:\n", "  "),
+        // Test cases need their rule, so the commands of their page run them.
+        "rule_files" => return None,
         "policy" => (["workflows", "check"], "", ""),
         "title" | "groups" => (["rules", "lint"], "", ""),
         _ => (["config", "check"], "", ""),

@@ -28,6 +28,7 @@ pub(super) fn routes(api: &mut Routes) {
         op.with(period_parameters);
         op.response(200).json::<Report>().about("The report").example(json_text!({
             "from": "2026-01-24T12:00:00Z", "to": "2026-01-31T12:00:00Z",
+            "rules_without_data": [],
             "sections": [{
                 "title": "Recurring errors", "measure": "events",
                 "items": [{

@@ -38,6 +38,8 @@ pub(crate) fn go_template(text: &str) {
     let rule = json!({"alert": "A", "expr": "up", "annotations": {"summary": text}});
     let (documents, _) = vigil_yaml::read_all(&json!({"groups": [{"name": "g", "rules": [rule]}]}).to_string());
     let evaluation = Evaluation {
+        at_hand: None,
+        missing_members: None,
         instant: 0,
         results: &[Series { labels: LabelSet::default(), samples: vec![(0, Value::Float(1.5))] }],
         doubts: &Doubts::default(),

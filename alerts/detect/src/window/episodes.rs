@@ -154,6 +154,7 @@ impl Series {
             if plan.window.timing.is_none() {
                 // A shortfall ends with the first event that refutes it.
                 occurrence.ended = self.recovery_after(plan, last);
+                occurrence.clear_since = None;
             }
             let is_unknown = occurrence.is_open() && known_until.max(last) < complete && !plan.detects_absence;
             let lifecycle = Lifecycle { holding_since: None, occurrence: Some(occurrence), is_unknown };

@@ -25,6 +25,7 @@ pub(super) fn routes(api: &mut Routes) {
         op.id("silences").summary("List silences, including expired ones");
         op.query("label").about("Only silences whose matchers, read as labels, satisfy this matcher; repeatable");
         op.response(200).json::<Silences>().about("The silences, newest first").example(json_text!({
+            "mutes": [],
             "silences": [{
                 "id": "dcgxa3ylmvzxiylcnrsw4zlsme", "state": "active", "tests": ["host=\"web1\""],
                 "from": "2026-01-31T12:00:00Z", "until": "2026-01-31T14:00:00Z", "by": "anna",

@@ -111,6 +111,7 @@ impl Alerts {
         }
         let mut silences = self.silences.lock().expect("no test panics with the lock");
         let silence = SilenceStatus {
+            warning: None,
             id: format!("{}silence", ["a", "b", "c"][silences.len()]),
             state: "active".into(),
             tests: order.tests,
@@ -204,7 +205,13 @@ impl AlertBackend for Alerts {
         labels: BTreeMap<String, String>,
     ) -> Boxed<'static, Result<Vec<DestinationStatus>, ClusterFailure>> {
         let route = labels.iter().map(|(name, value)| format!("{name}=\"{value}\"")).collect();
-        ready(Ok(vec![DestinationStatus { receiver: Some("oncall".to_owned()), policy: None, route, muted_by: None }]))
+        ready(Ok(vec![DestinationStatus {
+            mutes: Vec::new(),
+            receiver: Some("oncall".to_owned()),
+            policy: None,
+            route,
+            muted_by: None,
+        }]))
     }
 
     fn send_test(

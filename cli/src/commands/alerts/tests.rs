@@ -147,6 +147,7 @@ fn changes_are_shown_one_per_line() {
 #[test]
 fn routes_show_who_would_be_notified() {
     let to = |receiver: Option<&str>, route: &[&str], muted_by: Option<&str>| DestinationStatus {
+        mutes: Vec::new(),
         policy: None,
         receiver: receiver.map(str::to_owned),
         route: route.iter().map(|test| (*test).to_owned()).collect(),
