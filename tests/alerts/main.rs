@@ -15,6 +15,7 @@ mod missed;
 mod mixed_cluster;
 mod mutes;
 mod operations;
+mod paging;
 mod report;
 mod restricted;
 mod routing;

@@ -100,6 +100,11 @@ impl Verb {
     pub fn is_reversible(self) -> bool {
         !matches!(self, Verb::Restart | Verb::Kill | Verb::Run)
     }
+
+    /// Whether it keeps an attacker out for a while, and is repeated if the attack goes on.
+    pub fn is_block(self) -> bool {
+        matches!(self, Verb::Block | Verb::BlockDomain)
+    }
 }
 
 impl FromStr for Verb {

@@ -169,6 +169,9 @@ pub struct Status {
     pub executor: String,
     pub revision: u64,
     pub levels: BTreeMap<Verb, Level>,
+    /// The longest duration of each reversible action. An executor of `375b0c6` does not say.
+    #[serde(default)]
+    pub max_seconds: BTreeMap<Verb, u64>,
     pub approvals_required: u32,
     /// The public keys of each approver.
     pub approvers: BTreeMap<String, Vec<String>>,

@@ -26,10 +26,11 @@ pub use incidents::{
     OWN_LABELS, REFUSED_RULE, Resolved, SiteIncidents, State, TimelineEntry,
 };
 pub use label_matcher::{LabelMatcher, LabelMatcherError, Labels};
-pub use notice::{Notice, Status};
+pub use notice::{Notice, Status, belated};
 pub use notifier::{
-    Cover, EXPLAINER, Effect, HandoverNotice, HandoverRecord, Handovers, Input, Mute, MuteKind, Notifier, Outcome,
-    Shortfall, Withheld, WithheldReason,
+    Cover, Dispatch, Drill, DrillContact, DrillResult, EXPLAINER, Effect, Envelope, HandoverNotice, HandoverRecord,
+    Handovers, Input, Inquiry, MessageKind, Mute, MuteKind, Notifier, Outcome, Reach, Shortfall, Withheld,
+    WithheldReason,
 };
 pub use settings::{Destination, GroupBy, Inhibition, Period, Receiver, Route, Settings, Times};
 pub use silence::{Signature, Silence, SilenceError, SilenceState, Silences};

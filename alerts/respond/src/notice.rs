@@ -69,6 +69,11 @@ pub struct Notice {
     pub reopens: bool,
 }
 
+/// Returns the title for an incident that has ended before the receiver could be told of it.
+pub fn belated(title: &str) -> String {
+    format!("{title} (already over)")
+}
+
 /// Whether the notified incidents are ongoing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Status {

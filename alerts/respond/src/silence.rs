@@ -24,6 +24,8 @@ pub struct Silence {
     pub from: Timestamp,
     /// The end, exclusive.
     pub until: Timestamp,
+    /// Whether workflows still start for its incidents. It is no part of the id, which all releases must agree on.
+    pub runs_workflows: bool,
 }
 
 /// Why a silence is invalid.

@@ -50,6 +50,8 @@ pub struct Session {
     pub site: String,
     /// Whether the node may contact any network.
     pub probes: bool,
+    /// Whether the node was set up with a release that groups checks by default.
+    pub groups_checks: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -119,6 +121,7 @@ impl Report {
             text("check.site", &session.site);
             text("check.session", &session.started.to_string());
             fields.push("check.probes", Value::Bool(session.probes));
+            fields.push("check.grouped", Value::Bool(session.groups_checks));
         }
     }
 
@@ -130,7 +133,13 @@ impl Report {
         let check = || text("check.id").map(str::to_owned);
         let session = || {
             let probes = record.get("check.probes")? == Value::Bool(true);
-            Some(Session { started: time("check.session")?, site: text("check.site")?.to_owned(), probes })
+            let groups_checks = record.get("check.grouped") == Some(Value::Bool(true));
+            Some(Session {
+                started: time("check.session")?,
+                site: text("check.site")?.to_owned(),
+                probes,
+                groups_checks,
+            })
         };
         let entry = match text("event.action")? {
             PRESENT => Entry::Present(session()?),

@@ -30,6 +30,7 @@ pub fn preview(
         earlier_output: Value::Null,
         unconfirmed_for: None,
         is_partitioned: false,
+        retries: 0,
     };
     let mut reports = Vec::new();
     let mut has_stopped = false;

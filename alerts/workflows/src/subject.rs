@@ -1,11 +1,14 @@
 //! What a run is about: an incident, or an instant of a schedule.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use vigil_model::{IncidentId, NodeId, Timestamp, Value};
 use vigil_query::Fields;
-use vigil_respond::{Ending, Incident, Labels, Notice, State};
+use vigil_respond::{Drill, Ending, Incident, Labels, Notice, Notifier, State};
+
+/// What the tag begins with that maps an asset to a member.
+const SITE_TAG: &str = "site:";
 
 /// The facts that a run starts with. They are recorded, so that every member renders the same texts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +28,14 @@ pub struct Subject {
     pub evidence: Option<String>,
     /// The member that has received that event. An alert has none, since any member may report it.
     pub origin: Option<NodeId>,
+    /// The members that have received any of the events that the incident lists.
+    pub authors: BTreeSet<NodeId>,
+    /// The members that its assets name in a tag.
+    pub asset_sites: BTreeSet<String>,
+    /// When the incident was last resolved or reopened, in milliseconds since 1970.
+    pub last_resolved: Option<i64>,
+    /// Whether the run only repeats the blocks of an earlier one.
+    pub is_repetition: bool,
 }
 
 impl Subject {
@@ -102,25 +113,36 @@ pub struct Sighting {
     pub opened_by: Option<String>,
     /// How often it has come back soon after it was resolved.
     pub reopenings: u32,
+    /// Whether it has ended by itself before it can have been every member's turn.
+    pub has_slipped_by: bool,
+    /// Present if it is a fire drill, which starts no run.
+    pub drill: Option<Drill>,
 }
 
 impl Sighting {
     /// An incident starts runs for as long as it would be notified, so old events that arrive late start none.
-    pub fn of(incident: &Incident, settings: &vigil_respond::Settings, now: Timestamp) -> Sighting {
+    pub fn of(incident: &Incident, notifier: &Notifier, now: Timestamp) -> Sighting {
+        let settings = notifier.settings();
         let case = &incident.case;
         let episode = &case.episode;
-        let (attention, changed) = match incident.state {
-            State::Open if case.ending == Ending::WhenReported => (Attention::Open, Some(now)),
-            State::Open => (Attention::Open, Some(incident.fresh)),
+        let fresh = if case.ending == Ending::WhenReported { now } else { incident.fresh };
+        let runs_workflows = |id| {
+            let made = notifier.memory().silences().get(id).and_then(|known| known.made.as_ref());
+            made.is_some_and(|(_, silence)| silence.runs_workflows)
+        };
+        let (attention, changed) = match &incident.state {
+            State::Open => (Attention::Open, Some(fresh)),
             State::Historical => (Attention::Open, None),
             State::Acknowledged(_) => (Attention::Acknowledged, Some(incident.changed)),
-            State::Silenced { .. } => (Attention::Silenced, None),
+            State::Silenced { by, .. } => (Attention::Silenced, by.iter().all(runs_workflows).then_some(fresh)),
             State::Resolved(_) => (Attention::Resolved, Some(incident.changed)),
             State::Quiet => (Attention::Resolved, Some(incident.fresh.plus_millis(settings.resolve_after))),
             State::Withdrawn => (Attention::Resolved, None),
         };
         // Without its labels, an alert would pass the wrong conditions.
-        let can_start = !case.late && !case.lacks_labels();
+        let can_start = !case.late && !case.lacks_labels() && !case.is_drill();
+        let events = if case.alert.is_some() || case.is_reported() { &[][..] } else { &episode.evidence };
+        let tags = case.assets.iter().filter(|it| !it.is_related).flat_map(|it| &it.asset.tags);
         let subject = Subject {
             title: episode.title.clone(),
             rule: episode.rule.clone(),
@@ -131,11 +153,11 @@ impl Sighting {
             to: episode.to.millis(),
             count: episode.count,
             evidence: episode.evidence.first().map(ToString::to_string),
-            origin: if case.alert.is_some() || case.is_reported() {
-                None
-            } else {
-                episode.evidence.first().map(|event| event.log.node)
-            },
+            origin: events.first().map(|event| event.log.node),
+            authors: events.iter().map(|event| event.log.node).collect(),
+            asset_sites: tags.filter_map(|tag| tag.strip_prefix(SITE_TAG)).map(str::to_owned).collect(),
+            last_resolved: incident.restarted.map(Timestamp::millis),
+            is_repetition: false,
         };
         Sighting {
             id: incident.id,
@@ -145,6 +167,8 @@ impl Sighting {
             changed: changed.filter(|changed| can_start && now <= changed.plus_millis(settings.page_within)),
             opened_by: case.workflow().map(str::to_owned),
             reopenings: case.reopenings(),
+            has_slipped_by: notifier.has_slipped_by(incident, now),
+            drill: notifier.drill(incident),
         }
     }
 }

@@ -27,6 +27,8 @@ pub struct Context {
     pub incident: Option<IncidentId>,
     pub subject: Subject,
     pub attention: Attention,
+    /// The person who has started the run, if any.
+    pub started_by: String,
     /// The results of the steps so far, by id.
     pub steps: Value,
     /// The fields of the incident's first event. The shell fills this and `base_url`.

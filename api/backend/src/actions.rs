@@ -41,8 +41,8 @@ pub trait ActionBackend: Send + Sync {
     /// Records a decision, and waits briefly for its effect.
     fn decide(&self, id: String, decision: ActionDecision, by: ActionCaller) -> Answer<ActionView>;
 
-    /// Cancels the waiting actions of a group, and reverts the others in reverse order.
-    fn roll_back(&self, group: String, reason: String) -> Answer<()>;
+    /// Reverts an action and the others of its group, the last applied first, and cancels those that wait.
+    fn roll_back(&self, id: String, reason: String) -> Answer<()>;
 
     /// Stops all actions, and waits briefly for the connected members to confirm that.
     fn stop_all(&self) -> Answer<ActionStop>;
@@ -98,8 +98,11 @@ pub struct ActionOrder {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Requester {
     Person(ActionCaller),
-    /// A policy, by its name.
-    Policy(String),
+    /// A policy, with the person who has started its run, if any.
+    Policy {
+        name: String,
+        started_by: Option<String>,
+    },
 }
 
 /// The person behind an HTTP request.

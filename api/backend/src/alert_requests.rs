@@ -94,6 +94,7 @@ pub struct SilenceOrder {
     pub by: String,
     /// The reason for the silence.
     pub comment: String,
+    pub run_workflows: bool,
 }
 
 /// `POST /v1/silences`
@@ -109,6 +110,9 @@ pub struct SilenceRequest {
     pub until: String,
     /// The reason for the silence.
     pub comment: String,
+    /// Whether workflows still start for the silenced incidents, and so block attackers and open tickets.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub run_workflows: bool,
     /// The author, if the token is not that person's own.
     pub by: Option<String>,
 }
@@ -155,6 +159,7 @@ impl SilenceRequest {
         let from = self.from.map_or(Ok(now), |text| time("from", &text, now))?;
         let order = SilenceOrder {
             tests: self.tests,
+            run_workflows: self.run_workflows,
             from,
             until: later("until", &self.until, now)?,
             by,

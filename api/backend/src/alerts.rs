@@ -280,9 +280,12 @@ pub struct NotificationStatus {
     /// Up to 20 other incidents in the notification; absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub grouped: Vec<String>,
-    /// With `telling`: the last recorded failure of this attempt.
+    /// With `telling`: the last recorded failure of this attempt. With `told`: that it has reached no one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failed: Option<NotificationFailure>,
+    /// With `told`: the provider has accepted it, but has not said that it was delivered.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unconfirmed: bool,
 }
 
 /// Why a notification did not arrive.
@@ -368,6 +371,9 @@ pub struct SilenceStatus {
     pub changed: String,
     /// Who ended it early.
     pub expired_by: Option<String>,
+    /// Whether workflows still start for the silenced incidents, and so block attackers and open tickets.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub run_workflows: bool,
     /// Why it may not last as long as it says; only in the answer to its creation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
@@ -452,6 +458,9 @@ pub struct DeliveryStatus {
     pub channel: String,
     /// Why delivery failed; null on success.
     pub error: Option<String>,
+    /// The provider has accepted the message, but has not said that it was delivered.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unconfirmed: bool,
 }
 
 /// The new state of an incident or silence that changed.

@@ -1,5 +1,7 @@
 //! Interface and types for documents of every kind.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -211,6 +213,9 @@ pub struct DocumentImportRequest {
     pub text: String,
     /// Put the new versions in force.
     pub activate: bool,
+    /// By id, the versions that the editor has read. If a document has others by now, nothing is saved.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub bases: BTreeMap<String, Vec<String>>,
 }
 
 /// A request to check a text without saving it.

@@ -176,8 +176,8 @@ pub use models::{
 pub use names::{ProfileName, RoleName, SeverityName};
 pub use node::{Backend, Boxed, Unavailable};
 pub use paging::{
-    ContactList, ContactMethod, ContactSummary, Contacts, PageCounts, PageReport, PagingBackend, Postmortem,
-    QuietHours, RoutingProblem, RoutingStatus,
+    ContactList, ContactMethod, ContactSummary, Contacts, DrillContact, DrillStatus, PageCounts, PageReport,
+    PagingBackend, Postmortem, QuietHours, RoutingProblem, RoutingStatus,
 };
 pub use placement::{
     AuthorPlacement, ClassPlacement, CopyState, HolderStatus, LossReport, LossRequest, LostEvents, MemberPlacement,

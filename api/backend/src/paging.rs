@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::time::Duration;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -28,6 +29,36 @@ pub trait PagingBackend: Send + Sync {
 
     /// Counts the pages of a period.
     fn report(&self, period: Range<Timestamp>) -> Answer<PageReport>;
+
+    /// Says why a page would not reach this person, if so. It may block.
+    fn why_unreachable(&self, name: &str) -> Option<String>;
+
+    /// Opens a marked incident with these labels, which ends by itself.
+    fn start_drill(&self, labels: BTreeMap<String, String>, duration: Option<Duration>) -> Answer<DrillStatus>;
+
+    fn drill(&self, incident: String) -> Answer<DrillStatus>;
+}
+
+/// What has become of a fire drill so far.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
+pub struct DrillStatus {
+    /// The id of its incident.
+    pub incident: String,
+    /// False once it is acknowledged, silenced or over.
+    pub running: bool,
+    /// Whether something was sent, and nothing has failed.
+    pub passed: bool,
+    pub contacts: Vec<DrillContact>,
+}
+
+/// A channel, a person or a step that a drill has involved.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
+pub struct DrillContact {
+    pub name: String,
+    /// `not reached`, `accepted`, `delivered` or `acknowledged`.
+    pub result: String,
+    /// Since the start of the drill.
+    pub seconds: u64,
 }
 
 /// What one node makes of the on-call documents.

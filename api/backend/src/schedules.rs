@@ -34,6 +34,9 @@ pub struct ScheduleStatus {
     pub gap: Option<ScheduleShift>,
     /// It is meant to cover only some hours.
     pub expect_gaps: bool,
+    /// Why pages would not arrive, for the people of those shifts in which nobody can be paged.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreachable: Vec<String>,
     /// The parts that disconnected sites changed in contradicting ways. The newest edit counts.
     pub conflicts: Vec<String>,
     /// Why this node cannot use the schedule. Nobody is on call then.
@@ -53,6 +56,21 @@ impl ScheduleStatus {
             expect_gaps: schedule.expects_gaps(),
             ..ScheduleStatus::default()
         }
+    }
+
+    /// Fills in [`ScheduleStatus::unreachable`].
+    pub fn check_people(
+        &mut self,
+        schedule: &Schedule,
+        at: Timestamp,
+        why_unreachable: impl Fn(&str) -> Option<String>,
+    ) {
+        let shifts = schedule.shifts(at..plus_days(at, GAP_DAYS));
+        let reasons =
+            |shift: &Shift| shift.on_call.iter().map(|name| why_unreachable(name)).collect::<Option<Vec<_>>>();
+        self.unreachable = shifts.iter().filter_map(reasons).flatten().collect();
+        self.unreachable.sort();
+        self.unreachable.dedup();
     }
 }
 

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use vigil_backend::{MuteStatus, RuleDetails, SilenceRequest, SilenceState, SilenceStatus};
+use vigil_backend::{MuteStatus, RuleDetails, SilenceRequest, SilenceState, SilenceStatus, WorkflowList};
 use vigil_client::{Client, Exit, Failure, read_json, read_list, segment};
 use vigil_model::Timestamp;
 use vigil_model::units::parse_duration;
@@ -63,6 +63,9 @@ struct AddArgs {
     /// Start time, RFC 3339 [default: now]
     #[arg(long, value_name = "TIME")]
     from: Option<Timestamp>,
+    /// Let workflows start for the silenced incidents, so that attackers are still blocked
+    #[arg(long)]
+    run_workflows: bool,
     /// Only show what it would cover
     #[arg(short = 'n', long)]
     dry_run: bool,
@@ -106,6 +109,7 @@ fn list(context: &Context, client: &Client, all: bool) -> Result<Exit, Failure> 
 
 fn add(context: &Context, client: &Client, args: AddArgs) -> Result<Exit, Failure> {
     covered(context, client, &args.tests)?;
+    note_effect_on_workflows(context, client, args.run_workflows);
     if args.dry_run {
         return Ok(Exit::Ok);
     }
@@ -129,6 +133,18 @@ fn add(context: &Context, client: &Client, args: AddArgs) -> Result<Exit, Failur
     Ok(Exit::Ok)
 }
 
+fn note_effect_on_workflows(context: &Context, client: &Client, run_workflows: bool) {
+    let has_workflows =
+        || client.fetch_json("/v1/workflows", &[]).is_ok_and(|list: WorkflowList| !list.workflows.is_empty());
+    if run_workflows {
+        context.style.note("workflows still start for the silenced incidents");
+    } else if has_workflows() {
+        context
+            .style
+            .note("no workflow starts for the silenced incidents, so nothing is blocked; --run-workflows changes that");
+    }
+}
+
 impl AddArgs {
     fn request(self) -> SilenceRequest {
         let seconds = self.duration.as_secs();
@@ -138,7 +154,14 @@ impl AddArgs {
             None => format!("now+{seconds}s"),
         };
         let from = self.from.map(|from| from.to_string());
-        SilenceRequest { tests: self.tests, from, until, comment: self.comment, by: me() }
+        SilenceRequest {
+            tests: self.tests,
+            from,
+            until,
+            comment: self.comment,
+            by: me(),
+            run_workflows: self.run_workflows,
+        }
     }
 }
 
@@ -188,9 +211,10 @@ fn table(silences: &[SilenceStatus], now: Timestamp) -> Table {
             SilenceState::Active => Paint::Yellow,
             _ => Paint::Dim,
         };
+        let effect = if silence.run_workflows { ", workflows run" } else { "" };
         table.push(vec![
             Cell::text(front(&silence.id)),
-            Cell::text(silence.state.as_str()).paint(paint),
+            Cell::text(&format!("{}{effect}", silence.state)).paint(paint),
             Cell::text(&when(silence, now)),
             Cell::text(&silence.by),
             Cell::text(&silence.tests.join(" ")),

@@ -1,6 +1,7 @@
 //! Response actions through the command line, with two nodes and a real executor in namespaces of their own.
 
 mod acceptance;
+mod attacks;
 mod operations;
 
 use std::net::TcpListener;

@@ -83,6 +83,9 @@ fn real_resolvers_stop_answering_for_a_domain_and_its_subdomains() {
         eventually(|| resolve("bad.example") == "192.0.2.80");
     }
 
+    script("/etc/reload", "true");
+    assert_has(act(&executor, "unread", "block_domain stale.example"), "resolver still answers");
+
     script("/etc/reload", "! grep other /etc/rpz");
     assert_has(act(&executor, "refused", "block_domain other.example"), "failed /etc/reload failed");
     assert!(!shell("cat /etc/rpz").contains("other"));

@@ -18,6 +18,7 @@ pub struct Book {
     open_by_owner: Index,
     by_group: Index,
     by_incident: Index,
+    by_target: Index,
     /// Ids by the time at which they ended.
     ended: BTreeSet<(i64, String)>,
     /// When a person last acted from an address.
@@ -73,6 +74,7 @@ impl Book {
         }
         self.by_group.insert(&entry.order.group, &id);
         self.by_incident.insert(&entry.order.incident, &id);
+        self.by_target.insert(&entry.order.request.action.target(), &id);
         self.entries.insert(id, entry);
     }
 
@@ -81,6 +83,7 @@ impl Book {
         self.open_by_owner.remove(entry.owner_tag(), &id);
         self.by_group.remove(&entry.order.group, &id);
         self.by_incident.remove(&entry.order.incident, &id);
+        self.by_target.remove(&entry.order.request.action.target(), &id);
         self.ended.remove(&(entry.changed_ms(), id));
         Some(entry)
     }
@@ -121,6 +124,10 @@ impl Book {
 
     pub fn of_incident<'a>(&'a self, incident: &str) -> impl Iterator<Item = &'a Entry> + use<'a> {
         self.listed(&self.by_incident, incident)
+    }
+
+    pub(crate) fn with_target_of<'a>(&'a self, entry: &Entry) -> impl Iterator<Item = &'a Entry> + use<'a> {
+        self.listed(&self.by_target, &entry.order.request.action.target())
     }
 
     fn listed<'a>(&'a self, index: &'a Index, key: &str) -> impl ExactSizeIterator<Item = &'a Entry> + use<'a> {

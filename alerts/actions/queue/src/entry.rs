@@ -61,6 +61,10 @@ impl Entry {
         self.planned.as_ref().map_or(&self.order.request, |planned| &planned.plan.request)
     }
 
+    pub(crate) fn is_block_of_policy(&self) -> bool {
+        self.request().action.verb().is_block() && !self.request().policy.is_empty()
+    }
+
     pub fn progress(&self) -> Option<&Progress> {
         self.reports.last()
     }

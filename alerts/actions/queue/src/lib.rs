@@ -9,6 +9,7 @@ mod entry;
 pub mod limits;
 mod queue;
 mod record;
+mod repeats;
 mod replies;
 mod rivals;
 mod state;

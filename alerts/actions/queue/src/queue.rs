@@ -27,6 +27,8 @@ pub struct Mode {
     pub knows_host: bool,
     /// Whether it reaches most members. If not, it may have missed a stop or a denial.
     pub has_majority: bool,
+    /// Whether it is time to offer the executor again what its rate limit has held back.
+    pub retries_held: bool,
 }
 
 /// The next thing to do. Its records must be in the book before the queue is asked again.
@@ -110,7 +112,7 @@ impl<'a> Queue<'a> {
             return Need::Nothing;
         }
         match &entry.planned {
-            Some(planned) => self.need_with_plan(entry, &planned.plan),
+            Some(planned) => self.need_with_plan(entry, &planned.plan, mode),
             None => self.need_without_plan(entry, mode),
         }
     }
@@ -135,7 +137,7 @@ impl<'a> Queue<'a> {
         if entry.state() == State::AwaitingApproval {
             return Need::Report(State::Cancelled, "its plan was erased".to_owned());
         }
-        if self.age(entry.order.by.at_ms) > QUEUED_MS_MAX {
+        if self.age(entry.order.by.at_ms) > QUEUED_MS_MAX && !self.is_blocked_elsewhere(entry) {
             return Need::Report(State::TimedOut, "it could not start within an hour of its request".to_owned());
         }
         let needs_people = !mode.has_majority && !entry.request().action.verb().is_reversible();
@@ -163,7 +165,7 @@ impl<'a> Queue<'a> {
         Need::Plan(level)
     }
 
-    fn need_with_plan(&self, entry: &Entry, plan: &'a Plan) -> Need<'a> {
+    fn need_with_plan(&self, entry: &Entry, plan: &'a Plan, mode: Mode) -> Need<'a> {
         if entry.order.plan_only {
             return Need::Report(State::Observed, "only its plan was requested".to_owned());
         }
@@ -179,7 +181,9 @@ impl<'a> Queue<'a> {
         let is_gathering = rivals::competes(entry) && (0..GATHER_MS).contains(&self.age(entry.order.by.at_ms));
         let may_lose =
             rivals::milder(self.book, entry).any(|rival| matches!(rival.state(), State::Queued | State::Running));
-        let lacks_approval = entry.state() == State::AwaitingApproval && !entry.is_unanswered();
+        let is_held = entry.is_block_of_policy() && entry.progress().is_some_and(|progress| progress.is_rate_limited);
+        let is_worth_offering = entry.is_unanswered() || is_held && mode.retries_held;
+        let lacks_approval = entry.state() == State::AwaitingApproval && !is_worth_offering;
         if is_gathering || may_lose || lacks_approval { Need::Nothing } else { Need::Execute(plan) }
     }
 
@@ -193,6 +197,9 @@ impl<'a> Queue<'a> {
             // People's refusal of the milder action must not set off the harsher one.
             State::Denied | State::TimedOut if rival.changed_ms() >= entry.order.by.at_ms => {
                 Some(Need::Report(State::Cancelled, lost_to(rival) + ", which was not approved"))
+            }
+            State::Reverted if rival.objection().is_some_and(|decision| decision.choice == Choice::Revert) => {
+                Some(Need::Report(State::Cancelled, lost_to(rival) + ", which a person has reverted"))
             }
             _ => None,
         })

@@ -107,6 +107,8 @@ pub struct Progress {
     pub failures: u32,
     /// An attempt has failed, and so has undoing it.
     pub is_half_done: bool,
+    /// Only the host's rate limit keeps it from starting without approval.
+    pub is_rate_limited: bool,
     /// The revision of the executor's last receipt.
     pub revision: u64,
     pub applied_ms: Option<i64>,

@@ -56,9 +56,12 @@ impl Queue<'_> {
                     detail: format!("{} of {} approvals{why}{shortage}", approved_by.len(), plan.approvals_required),
                     approved_by: positions(entry, &approved_by),
                     judged: submission.approvals.len(),
+                    is_rate_limited: cause == ApprovalCause::RateLimit,
                     ..self.next_report(entry)
                 };
-                Some(progressed(entry, progress))
+                let is_known = says(entry, progress.state, &progress.detail)
+                    && entry.progress().is_some_and(|last| last.judged == progress.judged);
+                (!is_known).then(|| progressed(entry, progress))
             }
         }
     }

@@ -31,6 +31,10 @@ fn wins(rival: &Request, own: &Request) -> bool {
     if rival.policy == own.policy {
         return false;
     }
+    // The attacker would be free while a policy still wants the block.
+    if own.action.verb().is_block() && Lasts::of(rival) < Lasts::of(own) {
+        return false;
+    }
     overlaps(&rival.action, &own.action) && Intrusiveness::of(rival) < Intrusiveness::of(own)
 }
 
@@ -60,14 +64,19 @@ enum Lasts {
     UntilReverted,
 }
 
+impl Lasts {
+    fn of(request: &Request) -> Lasts {
+        request.seconds.map_or(Lasts::UntilReverted, Lasts::Seconds)
+    }
+}
+
 impl Intrusiveness {
     fn of(request: &Request) -> Intrusiveness {
         let breadth = match request.action {
             Action::Block { network } => Some(Reverse(network.prefix())),
             _ => None,
         };
-        let lasts = request.seconds.map_or(Lasts::UntilReverted, Lasts::Seconds);
-        Intrusiveness { verb: request.action.verb(), breadth, level: request.level, lasts }
+        Intrusiveness { verb: request.action.verb(), breadth, level: request.level, lasts: Lasts::of(request) }
     }
 }
 
@@ -89,11 +98,9 @@ mod tests {
     }
 
     #[test]
-    fn the_verb_counts_first_and_then_the_network_the_level_and_the_duration() {
+    fn the_verb_counts_first_and_then_the_network_and_the_level() {
         let mildest_first = [
             request(block("203.0.113.7"), Level::Approve, Some(60)),
-            request(block("203.0.113.7"), Level::Approve, Some(600)),
-            request(block("203.0.113.7"), Level::Approve, None),
             request(block("203.0.113.7"), Level::Automatic, Some(30)),
             request(block("203.0.113.0/24"), Level::Approve, Some(20)),
             request(Action::Isolate, Level::Approve, Some(10)),
@@ -103,6 +110,14 @@ mod tests {
                 assert_eq!(wins(&of_other_policy(rival), own), rival_rank < own_rank, "{rival:?} against {own:?}");
                 assert!(!wins(rival, own), "they are of one policy");
             }
+        }
+    }
+
+    #[test]
+    fn a_shorter_action_wins_unless_the_longer_one_is_a_block() {
+        for action in [block("203.0.113.7"), Action::Isolate] {
+            let short = of_other_policy(&request(action.clone(), Level::Automatic, Some(10)));
+            assert_eq!(wins(&short, &request(action.clone(), Level::Automatic, Some(600))), action == Action::Isolate);
         }
     }
 

@@ -59,6 +59,7 @@ impl<H: Host> Executor<H> {
         request.action = action;
 
         let approvals = &self.settings.approvals;
+        let counts_requester = approvals.starter_may_approve && !request.policy.is_empty();
         let (risk, warning) = describe::risk(&request.action);
         let head = &self.journal.head;
         let plan = Plan {
@@ -69,7 +70,12 @@ impl<H: Host> Executor<H> {
             risk,
             warning: warning.to_owned(),
             approvals_required: approvals.required,
-            approvers: approvals.approvers.keys().filter(|name| !request.is_from(name)).cloned().collect(),
+            approvers: approvals
+                .approvers
+                .keys()
+                .filter(|name| counts_requester || !request.is_from(name))
+                .cloned()
+                .collect(),
             expires_ms: head.clock.wall_ms.saturating_add_unsigned(millis(approvals.valid_for)),
             expires_tick: head.tick + millis(approvals.valid_for),
             request,

@@ -31,6 +31,9 @@ pub trait Host {
     /// Whether each reversible change is in force.
     fn verify(&mut self, changes: &[Change]) -> Vec<Result<bool, Cause>>;
 
+    /// Whether the host's resolver gives a domain a real address. No answer in time counts as none.
+    fn resolves(&mut self, domain: &str) -> bool;
+
     /// Starts an irreversible change in the background, so that it delays neither an expiry nor a stop.
     fn start(&mut self, id: &str, change: Change);
 

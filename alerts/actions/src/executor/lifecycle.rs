@@ -11,8 +11,13 @@
 use std::cmp::Reverse;
 
 use super::{Change, Entry, Executor, Host, Target, guards};
-use crate::Action;
 use crate::protocol::{Context, EndCause, State};
+use crate::{Action, Verb};
+
+/// The block stays, since the list may serve other machines, or a cache may be about to expire.
+const STILL_RESOLVES: &str = "not effective here: this host's resolver still answers for the domain";
+/// Domains that are looked up at a time. Each can take a second, and all others wait.
+const LOOKUPS_MAX: usize = 4;
 
 /// Which active actions a review applies again.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -58,8 +63,21 @@ impl<H: Host> Executor<H> {
                 }
             }
         }
+        self.ask_resolver(ids);
         self.save_or_retry_later();
         self.release(failed);
+    }
+
+    /// Notes for the first blocked domains whether the resolver follows the list.
+    fn ask_resolver(&mut self, ids: &[String]) {
+        let active = ids.iter().map(|id| self.journal.entry(id)).filter(|entry| entry.state == State::Active);
+        let blocks = active.map(|entry| &entry.request).filter(|request| request.action.verb() == Verb::BlockDomain);
+        let domains: Vec<_> =
+            blocks.take(LOOKUPS_MAX).map(|request| (request.id.clone(), request.action.target())).collect();
+        for (id, domain) in domains {
+            let detail = if self.host.resolves(&domain) { STILL_RESOLVES } else { "" };
+            self.journal.set(&id, State::Active, detail.to_owned());
+        }
     }
 
     pub(super) fn collect_finished(&mut self) {
@@ -170,6 +188,7 @@ impl<H: Host> Executor<H> {
         self.release(self.journal.open_ids(|entry| matches!(entry.state, State::Reverting(_))));
         let revision = self.journal.head.revision;
         self.restore(restore);
+        self.ask_resolver(&self.journal.open_ids(|entry| entry.detail == STILL_RESOLVES));
         self.journal.forget();
         if self.journal.wants_checkpoint() || self.journal.head.revision != revision {
             self.save_or_retry_later();
@@ -202,6 +221,7 @@ impl<H: Host> Executor<H> {
             // Files and accounts do not return by accident, so whoever brought them back is not overruled.
             let is_left_alone = matches!(change.action, Action::Quarantine { .. } | Action::DisableUser { .. });
             match found {
+                Ok(true) if self.journal.entry(&id).detail == STILL_RESOLVES => {}
                 Ok(true) if !is_outdated => self.journal.set(&id, State::Active, String::new()),
                 Ok(_) if is_left_alone => {
                     self.journal.set(&id, State::Active, "not in force: it was undone on the host".to_owned());

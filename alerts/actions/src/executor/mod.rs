@@ -171,6 +171,10 @@ impl<H: Host> Executor<H> {
             executor: head.executor.clone(),
             revision: head.revision,
             levels: Verb::ALL.map(|verb| (verb, self.settings.rule(verb).level)).into(),
+            max_seconds: Verb::ALL
+                .into_iter()
+                .filter_map(|verb| Some((verb, self.settings.rule(verb).max_duration?.as_secs())))
+                .collect(),
             approvals_required: self.settings.approvals.required,
             approvers: approvers
                 .map(|(name, keys)| (name.clone(), keys.iter().map(ToString::to_string).collect()))

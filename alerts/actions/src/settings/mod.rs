@@ -31,6 +31,8 @@ pub struct Settings {
 pub struct Approvals {
     pub required: u32,
     pub valid_for: Duration,
+    /// Whether the person who has started a workflow may approve its actions.
+    pub starter_may_approve: bool,
     /// No two people have a key in common.
     pub approvers: BTreeMap<String, Vec<PublicKey>>,
 }

@@ -134,6 +134,7 @@ fn approvals(options: &mut Options) -> Approvals {
     Approvals {
         required: options.number("required", 1, APPROVALS_MAX as u64).unwrap_or(2) as u32,
         valid_for: span(options, "valid_for", DAY).unwrap_or(15 * MINUTE),
+        starter_may_approve: options.flag("starter_may_approve", false),
         approvers: section(options, "approvers", approvers),
     }
 }

@@ -123,6 +123,10 @@ impl Host for Process {
         changes.iter().map(|change| Ok(self.machine.borrow().effects.contains_key(&change.action))).collect()
     }
 
+    fn resolves(&mut self, _: &str) -> bool {
+        false
+    }
+
     fn start(&mut self, id: &str, _: Change) {
         let _ = self.machine.borrow_mut().step(|machine| machine.started.push(id.to_owned()));
         self.running.push(id.to_owned());

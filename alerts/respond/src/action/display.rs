@@ -63,7 +63,7 @@ fn write_follow_up(f: &mut fmt::Formatter<'_>, via: &str, follow_up: &FollowUp, 
         FollowUp::Remaining(keys) if !keys.is_empty() => {
             write!(f, "{via} has not reached all recipients, and retries {}", keys.len())
         }
-        FollowUp::Remaining(_) if note.is_empty() => write!(f, "{via} has reached the recipients that were retried"),
+        FollowUp::Remaining(_) if note.is_empty() => write!(f, "{via} has reached all recipients"),
         FollowUp::Remaining(_) => write!(f, "{via} has not reached all recipients"),
     }
 }

@@ -88,7 +88,7 @@ pub struct NoticeRecord {
     pub topic: TopicId,
     /// The intended receiver.
     pub receiver: String,
-    /// The fallback that was notified if `receiver` refuses; otherwise equal to `receiver`.
+    /// The fallback that was notified if `receiver` fails; otherwise equal to `receiver`.
     pub via: String,
     /// The reported status.
     pub status: Status,
@@ -139,6 +139,8 @@ pub struct Failure {
     pub pause_ms: u32,
     /// The receiver rejected it permanently: its settings are wrong.
     pub refused: bool,
+    /// The receiver has failed for minutes.
+    pub down: bool,
 }
 
 impl Failure {

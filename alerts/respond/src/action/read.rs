@@ -65,7 +65,12 @@ fn read_silence(fields: &Fields<'_, '_>) -> Result<Silence, ActionError> {
         let test = item.as_str().and_then(|text| text.parse().ok());
         tests.push(test.ok_or(wrong.clone())?);
     }
-    Ok(Silence { tests, from: fields.time("action.from")?, until: fields.time("action.until")? })
+    Ok(Silence {
+        tests,
+        from: fields.time("action.from")?,
+        until: fields.time("action.until")?,
+        runs_workflows: fields.flag("action.run_workflows")?,
+    })
 }
 
 fn read_notice(fields: &Fields<'_, '_>) -> Result<NoticeRecord, ActionError> {
@@ -130,12 +135,22 @@ fn read_failure(fields: &Fields<'_, '_>) -> Result<Failure, ActionError> {
         goes_on_ms: fields.count("action.goes_on_ms")?,
         pause_ms: if fields.0.get("action.pause_ms").is_some() { fields.count("action.pause_ms")? } else { 0 },
         refused,
+        down: fields.flag("action.down")?,
     })
 }
 
 pub(super) struct Fields<'r, 'a>(pub(super) &'r Record<'a>);
 
 impl Fields<'_, '_> {
+    /// Reads a field that is written only if it is true.
+    fn flag(&self, name: &'static str) -> Result<bool, ActionError> {
+        match self.0.get(name) {
+            None => Ok(false),
+            Some(Value::Bool(flag)) => Ok(flag),
+            Some(_) => Err(ActionError::Field(name)),
+        }
+    }
+
     pub(super) fn text(&self, name: &'static str) -> Result<&str, ActionError> {
         self.0.get(name).and_then(|value| value.as_str()).ok_or(ActionError::Field(name))
     }

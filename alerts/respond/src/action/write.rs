@@ -11,7 +11,7 @@
 //! - `incident.note`: adds a note. Fields: `action.incident`
 //! - `incident.escalate`: incidents reach a step of a policy. Its fields are described in `step.rs`.
 //! - `silence.create`: suppresses notifications for incidents that match all matchers. Fields: `action.match` (list of
-//!   text), `action.from`, `action.until` (times), `action.silence`
+//!   text), `action.from`, `action.until` (times), `action.silence`, `action.run_workflows`? (true)
 //! - `silence.end`: shortens the silence. Fields: `action.silence`, `action.until` (time)
 //! - `silence.expire`: ends it permanently. Fields: `action.silence`
 //! - `notify.attempt`: a node starts to notify a receiver. It has the notification fields.
@@ -24,7 +24,7 @@
 //! - `notify.failed`: delivery failed; the author keeps trying for that many milliseconds; `action.note` is the
 //!   receiver's response. Fields: `action.notice`, `action.topic`, `action.via`, `action.tries`, `action.goes_on_ms`
 //!   (integers), `action.forfeited`? (tries that were never made), `action.pause_ms`? (its `Retry-After`),
-//!   `action.refused` (true or false)
+//!   `action.refused` (true or false), `action.down`? (true once it has failed for minutes)
 //!
 //! `?` marks an optional field. Every kind may have `action.by` (the actor; if absent, the node) and `action.note` (the
 //! reason).
@@ -142,6 +142,9 @@ fn push_silence(fields: &mut RecordBuilder, silence: &Silence, id: &str) {
     fields.push("action.match", Value::List(List::from_encoded(&items)));
     fields.push("action.from", Value::Time(silence.from));
     fields.push("action.until", Value::Time(silence.until));
+    if silence.runs_workflows {
+        fields.push("action.run_workflows", Value::Bool(true));
+    }
 }
 
 fn push_notice(fields: &mut RecordBuilder, notice_record: &NoticeRecord) {
@@ -180,4 +183,7 @@ fn push_failure(fields: &mut RecordBuilder, failure: &Failure) {
         fields.push("action.pause_ms", Value::Int(i64::from(failure.pause_ms)));
     }
     fields.push("action.refused", Value::Bool(failure.refused));
+    if failure.down {
+        fields.push("action.down", Value::Bool(true));
+    }
 }

@@ -134,7 +134,13 @@ impl AlertBook {
                     Some((event, known.or_else(|| read(&event).map(Arc::new))?))
                 };
                 (alert.details_of, alert.details) = spell.evidence().rev().find_map(with_details).unzip();
-                let Some(case) = spell.case(&key, alert.details.clone(), alert.is_unknown) else { continue };
+                let Some(mut case) = spell.case(&key, alert.details.clone(), alert.is_unknown) else { continue };
+                // A drill can take the route of any rule.
+                if let Some(rule) =
+                    alert.details.as_ref().and_then(|it| it.labels.get("rule")).filter(|_| case.is_drill())
+                {
+                    case.labels.insert("rule".to_owned(), rule.clone());
+                }
                 let absorbed = spell.later_runs.iter().filter(|since| alert.with_case.remove(since));
                 cases.extend(absorbed.map(|since| superseded(&case, key.incident(*since))));
                 cases.push(case);

@@ -76,7 +76,7 @@ impl AlertKey {
     }
 
     /// Returns the id of the incident that began at `since`.
-    pub(super) fn incident(&self, since: Timestamp) -> IncidentId {
+    pub fn incident(&self, since: Timestamp) -> IncidentId {
         match self.source {
             AlertSource::Received => IncidentId::of(&self.rule, &self.labels, since),
             AlertSource::Rule(identity) => {

@@ -43,6 +43,14 @@ pub struct Reply {
     pub made_at: Option<Timestamp>,
 }
 
+/// A provider's final answer about a message that it had accepted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Receipt {
+    Delivered,
+    /// With the report that a callback would bring.
+    Lost(Reply),
+}
+
 /// The notification that a reply is about.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Subject {

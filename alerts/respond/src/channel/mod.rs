@@ -42,7 +42,7 @@ pub(crate) use read::{is_name, pace_of, warning, with_main_key};
 use settings::Settings;
 
 pub use answer::{Answer, Rejection};
-pub use callback::{Author, Callback, Intent, Reply, ReplyCode, Service, Subject, Verified};
+pub use callback::{Author, Callback, Intent, Receipt, Reply, ReplyCode, Service, Subject, Verified};
 pub use delivery::{Command, Delivery, Login, Mail, Relay, Request, Security};
 pub use letter::Letter;
 pub(crate) use pace::Pace;
@@ -88,6 +88,16 @@ trait Channel: Send + Sync {
     /// Interprets the receiver's response.
     fn outcome(&self, answer: &Answer<'_>) -> Outcome {
         answer.checked_outcome()
+    }
+
+    /// Builds the request that asks what became of a message, if the provider can tell.
+    fn inquiry(&self, _handle: &str) -> Option<Request> {
+        None
+    }
+
+    /// Reads the response to an inquiry. Returns `None` while the result is not known.
+    fn receipt(&self, _answer: &Answer<'_>) -> Option<Receipt> {
+        None
     }
 
     /// Returns the mail server and the sender's address, if it sends mail.

@@ -8,8 +8,8 @@ use vigil_model::Timestamp;
 use vigil_net::Secret;
 
 use super::answer::Answer;
-use super::callback::{Callback, Verified};
-use super::delivery::Delivery;
+use super::callback::{Callback, Receipt, Verified};
+use super::delivery::{Delivery, Request};
 use super::recipient::{AddressError, Recipients};
 use super::secret::redact;
 use super::text::{clip, one_line, plain};
@@ -128,6 +128,16 @@ impl Receiver {
     pub fn outcome(&self, answer: &Answer<'_>) -> Outcome {
         let hide = |why: String| self.secrets.iter().fold(why, |why, secret| redact(secret, &why));
         self.channel.outcome(answer).map_reason(hide)
+    }
+
+    /// Builds the request that asks what became of the message with this handle, if the provider can tell.
+    pub fn inquiry(&self, handle: &str) -> Option<Request> {
+        self.channel.inquiry(handle)
+    }
+
+    /// Interprets the response to [`Receiver::inquiry`]. Returns `None` while the result is not known.
+    pub fn receipt(&self, answer: &Answer<'_>) -> Option<Receipt> {
+        self.channel.receipt(answer)
     }
 }
 

@@ -138,8 +138,36 @@ impl Settings {
         person_of(channel).is_some() || !lacks_recipient(&receiver.channel)
     }
 
+    /// Returns the channels that can say that another one is broken, those of the topmost route first.
+    pub(crate) fn stand_ins(&self) -> impl Iterator<Item = &str> {
+        let of_root = self.routes.first().and_then(|root| self.names.get(root.receiver.as_ref()?));
+        let all = of_root.into_iter().chain(self.names.values()).flatten().map(String::as_str);
+        // A program may act on whatever it is given.
+        all.filter(|channel| self.has_recipient(channel) && self.receivers[*channel].kind() != "command")
+    }
+
+    /// Returns the channels that put a question to these people. If one of them cannot be reached, the receivers that
+    /// routes name for `rule` get it too.
+    pub fn channels_to_ask(&self, names: &[String], rule: &str, now: Timestamp) -> BTreeSet<String> {
+        let can_show_link = |channel: &String| self.can_page(channel) && !self.receivers[channel].is_call();
+        let channel_of = |name: &String| {
+            let pages = self.people.find(name)?.pages(Severity::High, now);
+            pages.into_iter().map(|page| page.channel).find(can_show_link)
+        };
+        let mut channels: BTreeSet<String> = names.iter().filter_map(channel_of).collect();
+        if channels.len() < names.len() {
+            let labels =
+                [("rule", rule), ("severity", Severity::High.name())].map(|(name, value)| (name.into(), value.into()));
+            let routed = self.destinations(&labels.into(), now).into_iter().filter(|to| to.muted_by.is_none());
+            channels.extend(
+                routed.filter_map(|to| self.names.get(&to.receiver?)).flatten().filter(|it| can_show_link(it)).cloned(),
+            );
+        }
+        channels
+    }
+
     /// Whether this node can page somebody through a channel.
-    fn can_page(&self, channel: &str) -> bool {
+    pub(crate) fn can_page(&self, channel: &str) -> bool {
         self.has_recipient(channel) && !self.unavailable.contains_key(channel)
     }
 
@@ -153,7 +181,7 @@ impl Settings {
 
     /// Names the person in the title of an incident about their contact method. Never record the result.
     pub(crate) fn with_readable_title(&self, mut incident: Incident) -> Incident {
-        if let Some(channel) = incident.case.refusing_channel() {
+        if let Some(channel) = incident.case.broken_channel() {
             let title = incident.case.episode.title.replace(channel, &self.channel_name(channel));
             Arc::make_mut(&mut incident.case).episode.title = title;
         }

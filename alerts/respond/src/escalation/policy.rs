@@ -10,7 +10,8 @@ use crate::limits::{ACTION_NAME_BYTES_MAX, POLICY_REPEATS_MAX, POLICY_STEPS_MAX,
 
 const WAIT_DEFAULT: i64 = 15 * 60_000;
 const WAIT_MIN: i64 = 1_000;
-const WAIT_KEY: &str = "escalate_after";
+const WAIT_KEY: &str = "next_step_after";
+const WAIT_ALIAS: &str = "escalate_after";
 
 /// Who is paged about an incident, and in which order.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,8 +108,10 @@ pub enum StepError {
     AssetRole,
     #[error("an incident may have no asset with an owner, so name somebody who is always there")]
     OwnerAsLastResort,
-    #[error("`{WAIT_KEY}` must be a duration from 1s to 7d, such as 10m")]
-    Wait,
+    #[error("`{0}` must be a duration from 1s to 7d, such as 10m")]
+    Wait(&'static str),
+    #[error("`{WAIT_ALIAS}` is another name for `{WAIT_KEY}`; set only one")]
+    TwoWaits,
 }
 
 impl PolicyError {
@@ -178,9 +181,11 @@ fn read_steps(value: &Value) -> Result<Vec<Step>, PolicyError> {
 
 fn read_step(value: &Value) -> Result<Step, StepError> {
     let mut fields = value.as_object().ok_or(StepError::NoTarget)?.clone();
-    let wait = match fields.remove(WAIT_KEY) {
-        Some(wait) => read_wait(&wait).ok_or(StepError::Wait)?,
-        None => WAIT_DEFAULT,
+    let wait = match (fields.remove(WAIT_KEY), fields.remove(WAIT_ALIAS)) {
+        (Some(_), Some(_)) => return Err(StepError::TwoWaits),
+        (Some(wait), None) => read_wait(&wait).ok_or(StepError::Wait(WAIT_KEY))?,
+        (None, Some(wait)) => read_wait(&wait).ok_or(StepError::Wait(WAIT_ALIAS))?,
+        (None, None) => WAIT_DEFAULT,
     };
     Ok(Step { targets: read_targets(&fields)?, wait })
 }

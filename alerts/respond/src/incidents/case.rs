@@ -19,6 +19,8 @@ use crate::label_matcher::{LabelMatcher, Labels};
 
 /// Rule id of the incidents for a receiver that refuses notifications.
 pub const REFUSED_RULE: &str = "vigil.receiver.refused";
+/// Rule id of the incidents for a receiver that has failed for minutes.
+const DOWN_RULE: &str = "vigil.receiver.down";
 /// Rule id of the incidents for a step of an escalation that finds nobody.
 const GAP_RULE: &str = "vigil.escalation.gap";
 /// Rule id of the incidents for a forked log.
@@ -286,9 +288,20 @@ impl Case {
     /// The same for a check: `check:ID/down`.
     pub const CHECK_ORIGIN: &str = "check:";
 
+    /// The same for a fire drill. No rule file can have this id.
+    pub const DRILL_ORIGIN: &str = "vigil:drill";
+
+    pub fn is_drill(&self) -> bool {
+        self.alert.is_some() && self.episode.rule.starts_with(Case::DRILL_ORIGIN)
+    }
+
     /// Returns the id of the check that has opened it.
     pub fn check(&self) -> Option<&str> {
         self.source_after(Case::CHECK_ORIGIN)
+    }
+
+    pub(crate) fn is_of_heartbeat(&self) -> bool {
+        self.check().is_some() && self.labels.get("type").is_some_and(|name| name == "heartbeat")
     }
 
     /// Returns how often its condition has come back soon after it was resolved.
@@ -360,11 +373,12 @@ impl Case {
         self.arrived.map_or(self.episode.to, |arrived| arrived.max(self.episode.to))
     }
 
-    /// Returns the incident that an action reports: a receiver refuses, or a step finds nobody.
+    /// Returns the incident that an action reports: a receiver fails, or a step finds nobody.
     pub(crate) fn opened_by(recorded: &Recorded) -> Option<Case> {
         let Recorded { record, action } = recorded;
         match &action.kind {
             ActionKind::Failed(failure) if failure.refused => Some(Case::of_refusal(&failure.via, action.at, *record)),
+            ActionKind::Failed(failure) if failure.down => Some(Case::of_outage(&failure.via, action.at, *record)),
             ActionKind::Escalated(step) => Some(Case::of_gap(&step.policy, step.gap?, action.at, *record)),
             _ => None,
         }
@@ -379,9 +393,8 @@ impl Case {
                 format!("The last resort stands in. `vigil oncall preview {policy}` shows who is missing.")
             }
         };
-        let day = Timestamp(at.day().saturating_mul(Timestamp::DAY));
         let about = format!("{policy} {}", gap.name());
-        let episode = reported(GAP_RULE, &about, day, title, Severity::High, (at, record));
+        let episode = reported(GAP_RULE, &about, start_of_day(at), title, Severity::High, (at, record));
         Case::new(episode, Labels::from([("policy".to_owned(), policy.to_owned())]), description)
     }
 
@@ -389,9 +402,25 @@ impl Case {
         self.episode.rule == GAP_RULE
     }
 
-    /// Returns the channel whose refusal it reports.
-    pub(crate) fn refusing_channel(&self) -> Option<&str> {
-        self.labels.get("receiver").filter(|_| self.episode.rule == REFUSED_RULE).map(String::as_str)
+    /// Returns the channel whose refusal or outage it reports.
+    pub(crate) fn broken_channel(&self) -> Option<&str> {
+        let is_about_channel = [REFUSED_RULE, DOWN_RULE].contains(&self.episode.rule.as_str());
+        self.labels.get("receiver").filter(|_| is_about_channel).map(String::as_str)
+    }
+
+    /// There is one such incident per receiver and day.
+    fn of_outage(receiver: &str, at: Timestamp, record: EventId) -> Case {
+        let title = format!("Receiver {receiver} is down");
+        let description =
+            "Its notifications are not arriving. `vigil alerts` lists the incidents that it may have missed.";
+        let episode = reported(DOWN_RULE, receiver, start_of_day(at), title, Severity::High, (at, record));
+        Case::new(episode, Labels::from([("receiver".to_owned(), receiver.to_owned())]), description.to_owned())
+    }
+
+    /// Returns the ids that a receiver's outages of today and yesterday have.
+    pub(crate) fn recent_outages(receiver: &str, now: Timestamp) -> [IncidentId; 2] {
+        let yesterday = Timestamp(now.0.saturating_sub(Timestamp::DAY));
+        [now, yesterday].map(|at| IncidentId::of(DOWN_RULE, &GroupKey::of([receiver]), start_of_day(at)))
     }
 
     /// Creates the incident for a receiver that refused at `at`, as reported by `record`. There is one per receiver and
@@ -402,8 +431,7 @@ impl Case {
             Some(user) => format!("A user's contact method fails. `vigil oncall contacts test {user}` shows why."),
             None => format!("Look at the settings of receiver `{receiver}`: address, key and form of its messages."),
         };
-        let day = Timestamp(at.day().saturating_mul(Timestamp::DAY));
-        let episode = reported(REFUSED_RULE, receiver, day, title, Severity::High, (at, record));
+        let episode = reported(REFUSED_RULE, receiver, start_of_day(at), title, Severity::High, (at, record));
         Case::new(episode, Labels::from([("receiver".to_owned(), receiver.to_owned())]), description)
     }
 
@@ -423,8 +451,7 @@ impl Case {
     /// the member's name.
     pub fn of_trouble(trouble: MemberProblem, node: &NodeId, name: &str, at: Timestamp, record: EventId) -> Case {
         let (title, severity, description) = trouble.describe(name);
-        let day = Timestamp(at.day().saturating_mul(Timestamp::DAY));
-        let episode = reported(trouble.rule(), &node.to_string(), day, title, severity, (at, record));
+        let episode = reported(trouble.rule(), &node.to_string(), start_of_day(at), title, severity, (at, record));
         let labels = Labels::from([("node".to_owned(), name.to_owned())]);
         Case { sole_site: trouble.is_self_reported().then_some(*node), ..Case::new(episode, labels, description) }
     }
@@ -437,7 +464,7 @@ impl Case {
     /// Whether nodes report it on their own, rather than through a user's rule.
     pub fn is_reported(&self) -> bool {
         let rule = self.episode.rule.as_str();
-        [REFUSED_RULE, GAP_RULE, FORKED_RULE].contains(&rule) || MemberProblem::of_rule(rule).is_some()
+        [REFUSED_RULE, DOWN_RULE, GAP_RULE, FORKED_RULE].contains(&rule) || MemberProblem::of_rule(rule).is_some()
     }
 
     /// Merges two reports of one incident. The order does not matter.
@@ -453,6 +480,10 @@ impl Case {
         episode.count = episode.evidence.len() as u64;
         self
     }
+}
+
+fn start_of_day(at: Timestamp) -> Timestamp {
+    Timestamp(at.day().saturating_mul(Timestamp::DAY))
 }
 
 /// Builds an episode from one record that a node wrote about itself or another node.

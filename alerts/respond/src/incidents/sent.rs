@@ -4,6 +4,7 @@ use vigil_model::{IncidentId, NodeId, NoticeId, Timestamp};
 
 use super::Incidents;
 use crate::action::{ActionKind, NoticeRecord, Recorded};
+use crate::notice::Status;
 
 impl Incidents {
     /// Returns all sent notifications, oldest first.
@@ -12,7 +13,10 @@ impl Incidents {
     }
 
     /// Returns the sent notifications of a thread, by their number in it.
-    pub(crate) fn sent_in(&self, thread: &NoticeId) -> impl DoubleEndedIterator<Item = (&Recorded, &NoticeRecord)> {
+    pub(crate) fn sent_in(
+        &self,
+        thread: &NoticeId,
+    ) -> impl DoubleEndedIterator<Item = (&Recorded, &NoticeRecord)> + use<'_> {
         self.by_thread.get(thread).into_iter().flatten().filter_map(|(_, key)| as_sent(self.actions.get(key)?))
     }
 
@@ -31,6 +35,14 @@ impl Incidents {
         let actions = self.actions.values().map(|recorded| &recorded.action);
         let mut decisions = actions.filter(|action| matches!(action.kind, ActionKind::Incident(..)));
         decisions.find(|action| action.by == by && action.note == note).map(|action| action.at)
+    }
+
+    /// Whether any node has attempted, after a time, to tell a receiver that an incident fires.
+    pub(crate) fn was_tried_after(&self, names: &[IncidentId], receiver: &str, time: Timestamp) -> bool {
+        self.about(names).filter(|recorded| recorded.action.at > time).any(|recorded| match &recorded.action.kind {
+            ActionKind::Attempt(attempt) => attempt.receiver == receiver && attempt.status == Status::Firing,
+            _ => false,
+        })
     }
 
     /// Whether any node has attempted this very notification about an incident.

@@ -89,7 +89,7 @@ pub struct Incident {
     /// When it last became unattended again. Its escalation resumes then.
     pub(crate) woke: Option<Timestamp>,
     /// When it was last resolved or reopened. Its escalation starts anew after that.
-    pub(crate) restarted: Option<Timestamp>,
+    pub restarted: Option<Timestamp>,
 }
 
 /// An entry in an incident's timeline.

@@ -46,7 +46,7 @@ impl Notifier {
         now: Timestamp,
         effects: &mut Vec<Effect>,
     ) {
-        let is_held = turn.rank == 0 && self.pacer.earliest(self.via(topic), now, 0) > now;
+        let is_held = turn.rank == 0 && self.pacer.earliest(self.via(topic, now), now, 0) > now;
         let awaits_record = delivery.reserved_at.is_some_and(|at| now < at.plus_millis(ATTEMPT));
         let is_at_risk = |incident: &&Incident| {
             let late_at = incident.fresh.plus_millis(self.settings.page_within);
@@ -69,7 +69,7 @@ impl Notifier {
         now: Timestamp,
     ) -> NoticeRecord {
         let id = self.notice_id(topic, notification);
-        let via = self.via(topic);
+        let via = self.via(topic, now);
         let thread = notification.thread.unwrap_or(Thread { first: id, sent: 0 });
         NoticeRecord {
             notice: id,

@@ -40,6 +40,8 @@ struct DeliveryClaim {
     until: Timestamp,
     /// When it was made, by the member's clock. Records may arrive out of order.
     made_at: Timestamp,
+    /// Whether `via` is down, so that the claim does not hold up a fallback.
+    is_down: bool,
 }
 
 /// A notification in flight.
@@ -131,7 +133,8 @@ impl DeliveryState {
         let author = recorded.author();
         let made_at = recorded.action.at;
         if self.claims.get(&author).is_none_or(|known| known.made_at <= made_at) {
-            let claim = DeliveryClaim { via: via.clone(), tries, until: now.plus_millis(span), made_at };
+            let is_down = matches!(&recorded.action.kind, ActionKind::Failed(failure) if failure.down);
+            let claim = DeliveryClaim { via: via.clone(), tries, until: now.plus_millis(span), made_at, is_down };
             self.claims.insert(author, claim);
         }
     }
@@ -155,7 +158,13 @@ impl DeliveryState {
 
     /// Records a failure of this node immediately, without waiting for its record.
     pub(super) fn failed(&mut self, me: NodeId, failure: &Failure, until: Timestamp) {
-        let claim = DeliveryClaim { via: failure.via.clone(), tries: failure.tries, until, made_at: Timestamp::MAX };
+        let claim = DeliveryClaim {
+            via: failure.via.clone(),
+            tries: failure.tries,
+            until,
+            made_at: Timestamp::MAX,
+            is_down: failure.down,
+        };
         self.claims.insert(me, claim);
         self.forfeited = failure.forfeited;
     }
@@ -192,7 +201,8 @@ impl DeliveryState {
         let mut at = query.due;
         if claimed_by != Some(*query.me) {
             // Turns are counted from when the last claim was given up or expired.
-            if let Some(last_claim_end) = self.claims.values().map(|claim| claim.until).max() {
+            let binding = self.claims.values().filter(|claim| claim.via == query.via || !claim.is_down);
+            if let Some(last_claim_end) = binding.map(|claim| claim.until).max() {
                 at = at.max(last_claim_end);
             }
             at = at.plus_millis(wait.turns_ms + wait.unheard_ms);
@@ -201,7 +211,7 @@ impl DeliveryState {
             // This node catches up while others attempt, so the wait does not begin anew after each claim.
             at = at.max(query.due.plus_millis(wait.turns_ms + wait.unheard_ms + wait.behind_ms));
         }
-        if let Some(next_try) = self.next_try {
+        if let Some(next_try) = self.next_try.filter(|_| claim_of(query.me).is_some()) {
             at = at.max(next_try);
         }
         if let Some(refused_at) = query.refused.get(query.me) {

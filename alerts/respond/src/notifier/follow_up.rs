@@ -29,12 +29,22 @@ pub(super) struct FollowUps {
     mails: BTreeMap<TopicId, PartialMail>,
     /// When each acknowledgement was last passed on.
     acknowledgements: BTreeMap<TopicId, Timestamp>,
-    /// The sent notifications that will never reach one of their recipients, and since when that is known.
-    losses: BTreeMap<NoticeId, Timestamp>,
+    /// The sent notifications that will never reach one of their recipients.
+    losses: BTreeMap<NoticeId, Loss>,
+}
+
+#[derive(Debug)]
+struct Loss {
+    known_at: Timestamp,
+    /// False if a call was merely not taken.
+    is_refusal: bool,
 }
 
 /// How many of its recipients a sent notification has reached, as far as is known.
-pub(super) enum Reach {
+#[derive(PartialEq, Eq)]
+pub enum Reach {
+    /// Nothing is known but that the receiver has accepted it.
+    Unreported,
     Everyone,
     Partial,
     NoOne,
@@ -84,7 +94,7 @@ impl FollowUps {
 
     pub(super) fn note_failure(&mut self, failure: &Failure, at: Timestamp) {
         if failure.topic == LOSS_TOPIC {
-            self.losses.insert(failure.notice, at);
+            self.losses.insert(failure.notice, Loss { known_at: at, is_refusal: failure.refused });
         }
     }
 
@@ -92,7 +102,7 @@ impl FollowUps {
         let oldest = now.plus_millis(-INCIDENT_DAYS_MAX * 86_400_000);
         self.mails.retain(|_, mail| mail.since >= oldest);
         self.acknowledgements.retain(|_, at| *at >= oldest);
-        self.losses.retain(|_, at| *at >= oldest);
+        self.losses.retain(|_, loss| loss.known_at >= oldest);
     }
 
     pub(super) fn reach(&self, sent: &NoticeRecord) -> Reach {
@@ -100,8 +110,17 @@ impl FollowUps {
         match self.mails.get(&topic(sent.thread, sent.repeat)) {
             Some(mail) if has_loss || !mail.remaining.is_empty() => Reach::Partial,
             None if has_loss => Reach::NoOne,
-            _ => Reach::Everyone,
+            None => Reach::Unreported,
+            Some(_) => Reach::Everyone,
         }
+    }
+
+    pub(super) fn has_losses(&self) -> bool {
+        !self.losses.is_empty()
+    }
+
+    pub(super) fn is_undeliverable(&self, sent: &NoticeRecord) -> bool {
+        self.losses.get(&sent.notice).is_some_and(|loss| loss.is_refusal) && self.reach(sent) == Reach::NoOne
     }
 
     /// Returns when an acknowledgement was last passed on after this notification.
@@ -218,7 +237,7 @@ impl Notifier {
     }
 
     fn decide_follow_up(
-        &self,
+        &mut self,
         task: &Task,
         delivery: &mut DeliveryState,
         now: Timestamp,

@@ -19,8 +19,6 @@ const MEMORY: i64 = 4 * WINDOW;
 const CLAIM: i64 = 60_000;
 /// How far ahead the end of a shift is looked for.
 const LOOK_AHEAD: i64 = 62 * 86_400_000;
-/// These kinds of channel wake people up, or open an incident elsewhere.
-const ALARMING: [&str; 3] = ["voice", "pagerduty", "opsgenie"];
 
 /// The record of an attempt to send a notice, or of its success.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -102,7 +100,7 @@ impl Handovers {
             for change in recent_changes(schedule, now) {
                 let Some(person) = settings.people.find(&change.person) else { continue };
                 let is_fit = |channel: &String| {
-                    let is_calm = settings.receivers.get(channel).is_some_and(|it| !ALARMING.contains(&it.kind()));
+                    let is_calm = settings.receivers.get(channel).is_some_and(|it| !it.is_alarming());
                     is_calm && !settings.unavailable.contains_key(channel)
                 };
                 let Some(channel) = person.handover_channels(change.at).into_iter().find(is_fit) else { continue };

@@ -10,16 +10,20 @@
 mod assets;
 mod attempt;
 mod delivery_state;
+mod detours;
+mod drill;
 mod escalate;
 mod explanations;
 mod follow_up;
 mod handovers;
 mod label_waits;
+mod messages;
 mod mutes;
 mod next_stage;
+mod obstacles;
 mod outcome;
 mod pacing;
-mod refusals;
+mod receipts;
 mod render;
 mod replies;
 mod standby;
@@ -27,6 +31,7 @@ mod steps;
 mod survey;
 mod takeover;
 mod topic;
+mod untold;
 mod why;
 mod withheld;
 
@@ -38,9 +43,13 @@ use vigil_model::{ClusterId, EventId, IncidentId, NodeId, NoticeId, Timestamp, T
 use vigil_turns::Roster;
 
 pub use self::mutes::{Mute, MuteKind};
+pub use drill::{Drill, DrillContact, DrillResult};
 pub use explanations::EXPLAINER;
+pub use follow_up::Reach;
 pub use handovers::{HandoverNotice, HandoverRecord, Handovers};
+pub use messages::{Dispatch, Envelope, MessageKind};
 pub use outcome::{Outcome, Shortfall};
+pub use receipts::Inquiry;
 pub use standby::Cover;
 pub(crate) use standby::channel_hash;
 pub use withheld::{Withheld, WithheldReason};
@@ -52,6 +61,7 @@ use crate::settings::{Receiver, Settings};
 use delivery_state::{ATTEMPT, ATTEMPT_BY_MAIL, DeliveryState, STALE, Turn, TurnQuery};
 use follow_up::FollowUps;
 use label_waits::LabelWaits;
+use obstacles::Obstacles;
 use pacing::Pacer;
 use steps::Steps;
 use survey::Survey;
@@ -106,9 +116,8 @@ pub struct Notifier {
     deliveries: BTreeMap<TopicId, DeliveryState>,
     /// The topics of the notifications in flight as of the last evaluation, which is where flights begin.
     in_flight: BTreeMap<NoticeId, Vec<TopicId>>,
-    /// For each topic and receiver: the nodes that it refused, and when it last did. Kept per topic, since it may
-    /// reject just one message.
-    refused: BTreeMap<(TopicId, String), BTreeMap<NodeId, Timestamp>>,
+    obstacles: Obstacles,
+    unconfirmed: receipts::Unconfirmed,
     /// [`Survey::steady`] as of the last evaluation.
     steady: BTreeSet<IncidentId>,
     /// The incidents that an evaluation surveys, so that its cost does not grow with history. See [`Survey::unsettled`].
@@ -143,7 +152,8 @@ impl Notifier {
             cover: Cover::new(),
             deliveries: BTreeMap::new(),
             in_flight: BTreeMap::new(),
-            refused: BTreeMap::new(),
+            obstacles: Obstacles::default(),
+            unconfirmed: BTreeMap::new(),
             steady: BTreeSet::new(),
             unsettled: BTreeSet::new(),
             label_waits: LabelWaits::default(),
@@ -164,7 +174,7 @@ impl Notifier {
     pub fn set_settings(&mut self, settings: Settings, now: Timestamp) {
         self.pacer.configure(&settings);
         self.settings = settings;
-        self.refused.clear();
+        self.obstacles.forget_refusals();
         self.unsettle_all();
         self.schedule_evaluation(now);
     }
@@ -355,7 +365,7 @@ impl Notifier {
         }
         match &recorded.action.kind {
             ActionKind::Sent(notice_record) | ActionKind::FollowUp(notice_record, _) => {
-                self.refused.remove(&(notice_record.topic, notice_record.via.clone()));
+                self.obstacles.note_success(notice_record.topic, &notice_record.via);
                 if let Some(delivery) = self.deliveries.get_mut(&notice_record.topic) {
                     delivery.mark_sent(notice_record, by_me);
                 }
@@ -363,9 +373,8 @@ impl Notifier {
             ActionKind::Failed(failure) => {
                 self.follow_ups.note_failure(failure, recorded.action.at);
                 self.pacer.pause(&failure.via, recorded.action.at.min(now), i64::from(failure.pause_ms));
-                if failure.refused && is_new {
-                    let refused = self.refused.entry((failure.topic, failure.via.clone())).or_default();
-                    refused.insert(recorded.author(), now);
+                if is_new {
+                    self.obstacles.note_failure(failure, recorded.author(), now);
                 }
                 self.record_claim(failure.topic, &recorded, now);
             }
@@ -378,6 +387,9 @@ impl Notifier {
             _ => {}
         }
         self.note_for_escalation(&recorded, now);
+        if let ActionKind::Sent(sent) = &recorded.action.kind {
+            self.await_receipt(sent, &recorded.action.note, recorded.author(), recorded.action.at.min(now), now);
+        }
         self.incidents.act(recorded);
     }
 
@@ -407,7 +419,7 @@ impl Notifier {
     fn evaluate(&mut self, now: Timestamp, effects: &mut Vec<Effect>) {
         self.last_evaluation = now;
         self.incidents.forget(now);
-        self.forget_refusals(now);
+        self.obstacles.forget(now);
         let surveyed = self.incidents.named(self.unsettled.iter(), &self.settings.terms(), now);
         let surveyed: Vec<_> = surveyed.into_iter().map(|it| self.settings.with_readable_title(it)).collect();
         let reachable: Vec<NodeId> = self.reachable_peers().copied().collect();
@@ -422,6 +434,7 @@ impl Notifier {
         });
 
         let mut wake_at = earliest(self.next_change_by_time(now), self.label_waits.next_end(now));
+        wake_at = earliest(wake_at, self.obstacles.next_change(now));
         wake_at = earliest(wake_at, self.escalate(&survey, now, effects));
         let mut decided = Vec::new();
         for topic in pacing::most_severe_first(&survey) {
@@ -463,7 +476,7 @@ impl Notifier {
 
     /// Sends the topic's notification if it is due, and returns when to evaluate the topic again.
     fn decide(
-        &self,
+        &mut self,
         topic: &Topic,
         survey: &Survey,
         delivery: &mut DeliveryState,
@@ -498,7 +511,7 @@ impl Notifier {
         delivery.due_since.get_or_insert(now);
 
         // Is it this node's turn? A node that cannot notify the receiver has none.
-        let via = self.via(topic);
+        let via = self.via(topic, now);
         let turn = self.turn(&topic.id, delivery, via, now)?;
         if now < turn.at {
             self.reserve(topic, &notification, delivery, turn, now, effects);
@@ -513,7 +526,7 @@ impl Notifier {
 
     fn turn(&self, topic: &TopicId, delivery: &DeliveryState, via: &str, now: Timestamp) -> Option<Turn> {
         let none_refused = BTreeMap::new();
-        let refused = self.refused.get(&(*topic, via.to_owned())).unwrap_or(&none_refused);
+        let refused = self.obstacles.refused_nodes(*topic, via).unwrap_or(&none_refused);
         let roster = self.roster.as_ref()?;
         delivery.turn(&TurnQuery {
             me: &self.me,
@@ -535,8 +548,11 @@ impl Notifier {
         if wait <= 0 {
             return 0;
         }
-        let is_cut_off = self.roster.as_ref().is_some_and(|roster| roster.is_cut_off(&self.me));
-        if is_cut_off { wait } else { 0 }
+        if self.is_cut_off() { wait } else { 0 }
+    }
+
+    fn is_cut_off(&self) -> bool {
+        self.roster.as_ref().is_some_and(|roster| roster.is_cut_off(&self.me))
     }
 }
 

@@ -6,7 +6,7 @@ use std::fmt;
 use vigil_model::{Severity, Timestamp};
 
 use super::Notifier;
-use super::survey::is_ongoing;
+use super::survey::may_inhibit;
 use crate::escalation::Skipped;
 use crate::{Case, Incident, Inhibition, LabelMatcher, Route};
 
@@ -117,7 +117,7 @@ impl Notifier {
 }
 
 fn ongoing(incidents: &[Incident]) -> impl Iterator<Item = (usize, &Case)> {
-    incidents.iter().enumerate().filter(|(_, incident)| is_ongoing(incident)).map(|(place, it)| (place, &*it.case))
+    incidents.iter().enumerate().filter(|(_, incident)| may_inhibit(incident)).map(|(place, it)| (place, &*it.case))
 }
 
 fn of_inhibition(inhibition: &Inhibition, source: Option<&Incident>) -> Mute {

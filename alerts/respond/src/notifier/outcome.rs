@@ -86,6 +86,10 @@ impl Notifier {
         };
         let in_flight = notices.iter().filter_map(|notice| self.in_flight.get(notice)).flatten();
         let topics: BTreeSet<TopicId> = in_flight.copied().filter(is_sending).collect();
+        let flight = topics.first().and_then(|topic| self.deliveries.get(topic)?.flight.as_ref());
+        if let (Outcome::Delivered(_), Some(flight)) = (&outcome, flight) {
+            self.end_outage(&flight.notice_record.via, now, effects);
+        }
         for topic in topics {
             self.end_flight(topic, outcome.clone(), now, effects);
         }
@@ -138,7 +142,7 @@ impl Notifier {
 
     /// Waits for the notification in flight, which blocks others of its topic. Returns when to check again.
     pub(super) fn wait_for_flight(
-        &self,
+        &mut self,
         delivery: &mut DeliveryState,
         now: Timestamp,
         effects: &mut Vec<Effect>,
@@ -169,7 +173,7 @@ impl Notifier {
 
     /// Plans the next try, and tells the other members if this node's claim changes.
     fn attempt_failed(
-        &self,
+        &mut self,
         delivery: &mut DeliveryState,
         flight: &Flight,
         retry_after: Option<i64>,
@@ -185,6 +189,12 @@ impl Notifier {
         let next_try = now.plus_millis(requested_pause.max(own_pause));
         delivery.next_try = Some(next_try);
 
+        failure.pause_ms = requested_pause as u32;
+        // What follows a notification may fail for one recipient alone.
+        failure.down = flight.follow_up.is_none() && self.obstacles.shows_outage(&failure, now);
+        let goes_down = failure.down && !self.obstacles.is_down(failure.topic, via, now);
+        self.obstacles.note_failure(&failure, self.me, now);
+
         // The next member may have a better network path, but a `Retry-After` applies to all members.
         let may_hand_over = retry_after.is_none();
         let claimed_until = delivery.claimed_until(&self.me).unwrap_or(Timestamp::MIN);
@@ -195,7 +205,7 @@ impl Notifier {
             forfeit_rest_of_turn(&mut failure);
             // The next member keeps the pause, in case the receiver is overloaded.
             next_try
-        } else if claim_covers_next_try && requested_pause == 0 {
+        } else if claim_covers_next_try && requested_pause == 0 && !goes_down {
             // The others wait long enough already, so the log needs no record of this failure.
             delivery.failed(self.me, &failure, claimed_until);
             return;
@@ -204,7 +214,12 @@ impl Notifier {
         };
         delivery.failed(self.me, &failure, until);
         let goes_on_ms = (until.0.saturating_sub(now.0) / 1_000_000).clamp(0, i64::from(u32::MAX)) as u32;
-        let failure = Failure { goes_on_ms, pause_ms: requested_pause as u32, ..failure };
+        self.record_failure(Failure { goes_on_ms, ..failure }, response, now, effects);
+    }
+
+    pub(super) fn record_failure(&self, failure: Failure, response: String, now: Timestamp, effects: &mut Vec<Effect>) {
+        // A node that is cut off opens no incident about the receiver: its own uplink is the likely cause.
+        let failure = Failure { down: failure.down && !self.is_cut_off(), ..failure };
         self.append(ActionKind::Failed(failure), &bounded(response), now, effects);
     }
 
@@ -231,11 +246,10 @@ impl Notifier {
         now: Timestamp,
         effects: &mut Vec<Effect>,
     ) {
-        let via = &flight.notice_record.via;
-        self.refused.entry((flight.notice_record.topic, via.clone())).or_default().insert(self.me, now);
         let failure = Failure { refused: true, ..self.next_failure(delivery, flight) };
+        self.obstacles.note_failure(&failure, self.me, now);
         delivery.failed(self.me, &failure, now);
-        self.append(ActionKind::Failed(failure), &bounded(response), now, effects);
+        self.record_failure(failure, response, now, effects);
     }
 }
 
@@ -255,7 +269,7 @@ pub(super) fn loss(sent: &NoticeRecord, refused: bool) -> Failure {
 }
 
 /// Returns the record of a failure that ends this node's claim and is no refusal.
-fn failure(record: &NoticeRecord, tries: u32) -> Failure {
+pub(super) fn failure(record: &NoticeRecord, tries: u32) -> Failure {
     Failure {
         notice: record.notice,
         topic: record.topic,
@@ -265,6 +279,7 @@ fn failure(record: &NoticeRecord, tries: u32) -> Failure {
         goes_on_ms: 0,
         pause_ms: 0,
         refused: false,
+        down: false,
     }
 }
 

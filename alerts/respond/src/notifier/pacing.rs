@@ -13,6 +13,7 @@ use super::survey::Survey;
 use super::topic::Topic;
 use super::{Effect, render};
 use crate::channel::{Pace, pace_of};
+use crate::incidents::Case;
 use crate::notice::Notice;
 use crate::settings::Settings;
 
@@ -22,6 +23,8 @@ pub(super) const RETRY_AFTER_MAX: i64 = 3_600_000;
 const BACKLOG_WAIT_MAX: i64 = 5 * 60_000;
 /// The longest pace after a failed attempt, which has disturbed no one.
 const AFTER_FAILURE_MAX: i64 = 2_000;
+/// How long a channel must have been free before a message of no route may use it, so that pages go first.
+const PAGES_FIRST: i64 = 500;
 
 #[derive(Debug, Default)]
 pub(super) struct Pacer {
@@ -105,6 +108,17 @@ impl Pacer {
         free_at.plus_millis(wait).max(limit.next_at)
     }
 
+    /// Counts a message that no route causes, or else returns when to ask again.
+    pub(super) fn admit_message(&mut self, via: &str, now: Timestamp) -> Result<(), Timestamp> {
+        let Some(limit) = self.limits.get_mut(via) else { return Ok(()) };
+        let free_at = limit.next_at.plus_millis(PAGES_FIRST.min(limit.pace.interval)).max(limit.paused_until);
+        if now < free_at {
+            return Err(free_at);
+        }
+        limit.next_at = limit.after_message(now);
+        Ok(())
+    }
+
     pub(super) fn note_peer(&mut self, via: &str, now: Timestamp) {
         if let Some(limit) = self.limits.get_mut(via) {
             limit.used_by_peer_at = now;
@@ -145,7 +159,12 @@ impl Pacer {
         for effect in decided {
             match effect {
                 Effect::Send { receiver, first, id, notice } if bundles(&receiver) => {
-                    let key = (receiver, notice.status, notice.remaining.clone());
+                    let key = (
+                        receiver,
+                        notice.status,
+                        notice.remaining.clone(),
+                        notice.rule.starts_with(Case::DRILL_ORIGIN),
+                    );
                     alike.entry(key).or_default().push(Message { first, id, notice });
                 }
                 other => effects.push(other),

@@ -9,7 +9,7 @@ use crate::action::NoticeRecord;
 use crate::incidents::Incident;
 use crate::label_matcher::Labels;
 use crate::limits::NOTICE_ITEMS_MAX;
-use crate::notice::Notice;
+use crate::notice::{Notice, Status, belated};
 use crate::settings::Settings;
 
 /// Builds the notification for these incidents, which are ordered most severe first.
@@ -39,13 +39,14 @@ fn summary(notice_record: &NoticeRecord, incidents: &[&Incident], settings: &Set
     let first = &worst.case.episode;
     let labels = || incidents.iter().map(|incident| &incident.case.labels);
     let episodes = || incidents.iter().map(|incident| &incident.case.episode);
+    let is_belated = notice_record.status == Status::Firing && incidents.iter().all(|it| it.state.is_over());
     Notice {
         id: notice_record.notice.to_string(),
         thread: notice_record.thread.to_string(),
         incidents: incidents.iter().map(|incident| incident.id).collect(),
         status: notice_record.status,
         severity: first.severity,
-        title: first.title.clone(),
+        title: if is_belated { belated(&first.title) } else { first.title.clone() },
         rule: first.rule.clone(),
         description: worst.case.description.clone(),
         labels: common(labels()),

@@ -96,6 +96,14 @@ pub(super) struct Owed<'s> {
     pub(super) next: Option<Timestamp>,
 }
 
+/// The pages of one incident that will not arrive.
+#[derive(Default)]
+pub(super) struct FailedPages<'s> {
+    pub(super) refusing: BTreeSet<&'s str>,
+    /// Those that a provider has accepted, but could not deliver.
+    pub(super) lost: BTreeSet<PageId>,
+}
+
 impl Steps {
     pub(super) fn add(&mut self, record: &StepRecord, author: NodeId, began: Timestamp) {
         let page_ids = record.pages.iter().map(|page| record.page_id(page)).collect();
@@ -262,14 +270,20 @@ impl<'s> IncidentSteps<'s> {
         round
     }
 
-    /// Whether all pages of the current step were refused. The last resort does not count, since nobody follows it.
-    pub(super) fn is_refused(&self, policy: &str, refusing: &BTreeSet<&str>) -> bool {
+    /// Whether all pages of the current step have failed. The last resort does not count, since nobody follows it.
+    pub(super) fn has_failed(&self, policy: &str, failed: &FailedPages<'_>) -> bool {
         let Some(last) = self.last(policy) else { return false };
         let SharedStep { record, page_ids } = &*last.step;
+        let has_failed = |(page, id): (&Page, &PageId)| {
+            if self.is_delivered(*id) {
+                failed.lost.contains(id)
+            } else {
+                failed.refusing.contains(page.channel.as_str())
+            }
+        };
         matches!(record.stage, Stage::Step { .. })
             && !record.pages.is_empty()
-            && record.pages.iter().all(|page| refusing.contains(page.channel.as_str()))
-            && !page_ids.iter().any(|id| self.is_delivered(*id))
+            && record.pages.iter().zip(page_ids).all(has_failed)
     }
 
     /// Whether any policy has taken a step since the incident last opened.

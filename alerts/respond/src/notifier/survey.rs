@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use vigil_model::{IncidentId, Timestamp, TopicId};
 
 use super::delivery_state::STALE;
-use super::steps::{NextStep, When};
+use super::steps::{FailedPages, NextStep, When};
 use super::topic::{Entry, Topic};
 use super::{Notifier, earliest};
 use crate::escalation::PageId;
@@ -34,6 +34,8 @@ pub(super) struct Escalation {
     pub(super) next: NextStep,
     /// Why it takes no steps now.
     pub(super) paused: Option<Suppression>,
+    /// Whether the incident is over, but has yet to take its first step.
+    is_owed: bool,
 }
 
 /// The kind of notification that one receiver needs about an incident.
@@ -93,22 +95,40 @@ impl Survey {
         let tried = |incident: &Incident, receiver: &str| incidents.was_tried(&incident.names, receiver);
         for topic in survey.topics.values_mut() {
             topic.suppress_late(&survey.incidents, settings, tried, now);
+            // A policy finds another way by itself.
+            topic.reports_broken_paging = topic.entries.iter().all(|entry| {
+                entry.page().is_none() && survey.incidents[entry.incident].case.broken_channel().is_some()
+            });
+            topic.makes_up_for_loss = notifier.can_make_up_for_loss(topic, now);
+            if topic.makes_up_for_loss {
+                let is_paged = |entry: &&mut Entry| entry.kind == NotificationKind::Nothing(Suppression::Paged);
+                topic.entries.iter_mut().filter(is_paged).for_each(|entry| entry.kind = NotificationKind::Repeat);
+            }
         }
-        survey.leave_refused_steps(notifier);
+        survey.leave_failed_steps(notifier, now);
         survey
     }
 
-    /// Nobody can respond to a step whose pages were all refused, so the next one is due.
-    fn leave_refused_steps(&mut self, notifier: &Notifier) {
-        let mut refusing: BTreeMap<usize, BTreeSet<&str>> = BTreeMap::new();
-        for topic in self.topics.values().filter(|topic| notifier.is_refused(topic)) {
-            for entry in topic.entries.iter().filter(|entry| entry.page().is_some()) {
-                refusing.entry(entry.incident).or_default().insert(&topic.receiver);
+    /// Nobody can respond to a step whose pages were all refused or lost, so the next one is due.
+    fn leave_failed_steps(&mut self, notifier: &Notifier, now: Timestamp) {
+        let mut failed: BTreeMap<usize, FailedPages<'_>> = BTreeMap::new();
+        for topic in self.topics.values() {
+            if notifier.is_refused(topic, now) {
+                for entry in topic.entries.iter().filter(|entry| entry.page().is_some()) {
+                    failed.entry(entry.incident).or_default().refusing.insert(&topic.receiver);
+                }
+            }
+            let lost = notifier.undeliverable(topic).into_iter().flat_map(|sent| &sent.notified);
+            let lost: BTreeMap<IncidentId, PageId> = lost.filter_map(|it| Some((it.incident, it.page?))).collect();
+            for entry in &topic.entries {
+                if let Some(page) = lost.get(&self.incidents[entry.incident].id) {
+                    failed.entry(entry.incident).or_default().lost.insert(*page);
+                }
             }
         }
         for escalation in &mut self.escalations {
-            let Some(channels) = refusing.get(&escalation.incident) else { continue };
-            if notifier.steps.of(&self.incidents[escalation.incident]).is_refused(&escalation.policy, channels) {
+            let Some(pages) = failed.get(&escalation.incident) else { continue };
+            if notifier.steps.of(&self.incidents[escalation.incident]).has_failed(&escalation.policy, pages) {
                 escalation.next.when = When::Now;
             }
         }
@@ -152,6 +172,9 @@ impl Survey {
                 let is_latest = entry.last.zip(recent).is_some_and(|(last, recent)| last.at >= recent);
                 is_unsettled[entry.incident] |= !is_done || is_latest;
             }
+        }
+        for escalation in &self.escalations {
+            is_unsettled[escalation.incident] |= escalation.is_owed;
         }
         let unsettled = self.incidents.iter().zip(is_unsettled).filter(|(_, is_unsettled)| *is_unsettled);
         unsettled.map(|(incident, _)| incident.case.episode.id).collect()
@@ -203,9 +226,16 @@ impl Survey {
 
         let incident = &self.incidents[place];
         let detected_until = incidents.detected_until.map_or(now, |until| until.min(now));
+        let unattended = notifier.unattended(incident, now);
         for (receiver, lead) in leads {
             let last = incidents.last_notified(&incident.names, receiver, now);
-            let kind = notification_kind(incident, last, lead.suppression.clone(), detected_until);
+            let is_untold =
+                lead.is_in_force() && unattended.is_some_and(|it| notifier.is_untold(incident, it, receiver, last));
+            let kind = if is_untold {
+                NotificationKind::First
+            } else {
+                notification_kind(incident, last, lead.suppression.clone(), detected_until)
+            };
             let corrects_resolution = kind == NotificationKind::First && has_relapsed_since(incident, last);
             let kind = match lead.refine(kind, settings, now) {
                 NotificationKind::Nothing(Suppression::Paged) if corrects_resolution => NotificationKind::First,
@@ -237,7 +267,11 @@ impl Survey {
         let timely_for = settings.routes[lead.route].wait.saturating_add(settings.page_within);
         // An escalation that began in time goes on if its route changes to another policy.
         let is_late = !steps.has_begun() && now > incident.fresh.plus_millis(timely_for);
+        // An incident that is over keeps the pages that were due, until one has reached somebody.
+        let untold = notifier.unattended(incident, now).filter(|_| steps.paged().next().is_none());
+        let is_owed = untold.is_some_and(|it| it.is_failed_job) && !steps.has_begun();
         let paused = match incident.state {
+            _ if is_owed => lead.suppression.clone(),
             State::Open => lead.suppression.clone().or(is_late.then_some(Suppression::Late)),
             _ => Some(Suppression::State),
         };
@@ -247,7 +281,7 @@ impl Survey {
         for channel in steps.paged().filter(|channel| is_configured(channel)) {
             leads.entry(channel).or_insert_with(|| lead.clone());
         }
-        if paused.is_none() {
+        if paused.is_none() || untold.is_some() && lead.suppression.is_none() {
             let owed = steps.owed(policy, now);
             self.next_page = earliest(self.next_page, owed.next);
             for (channel, page) in owed.due.into_iter().filter(|(channel, _)| is_configured(channel)) {
@@ -265,6 +299,7 @@ impl Survey {
             route: lead.route,
             policy: policy.to_owned(),
             next,
+            is_owed: is_owed && paused.is_none(),
             paused,
         });
     }
@@ -284,6 +319,10 @@ struct Lead {
 }
 
 impl Lead {
+    fn is_in_force(&self) -> bool {
+        self.suppression.is_none() && (self.is_direct || self.page.is_some())
+    }
+
     /// A policy decides by itself when a channel hears of an open incident.
     fn refine(&self, kind: NotificationKind, settings: &Settings, now: Timestamp) -> NotificationKind {
         if !matches!(kind, NotificationKind::First | NotificationKind::Repeat) {
@@ -306,7 +345,11 @@ fn would_disturb(channel: &str, incident: &Incident, settings: &Settings, now: T
     wants_resolved && person.is_quiet_on(channel, incident.case.episode.severity, now)
 }
 
-pub(super) fn is_ongoing(incident: &Incident) -> bool {
+pub(super) fn may_inhibit(incident: &Incident) -> bool {
+    is_ongoing(incident) && !incident.case.is_drill()
+}
+
+fn is_ongoing(incident: &Incident) -> bool {
     !incident.state.is_over() && incident.state != State::Historical
 }
 
@@ -314,7 +357,7 @@ pub(super) fn is_ongoing(incident: &Incident) -> bool {
 pub(super) fn inhibited(inhibitions: &[Inhibition], incidents: &[Incident]) -> Vec<Option<usize>> {
     let mut inhibited = vec![None; incidents.len()];
     for inhibition in inhibitions {
-        let open = incidents.iter().enumerate().filter(|(_, incident)| is_ongoing(incident));
+        let open = incidents.iter().enumerate().filter(|(_, incident)| may_inhibit(incident));
         let sources = inhibition.sources(open.map(|(place, incident)| (place, &*incident.case)));
         for (place, incident) in incidents.iter().enumerate() {
             inhibited[place] = inhibited[place].or_else(|| inhibition.inhibits(&incident.case, &sources));

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{Hash, IncidentId, NoticeId, Timestamp, TopicId};
 
+use super::messages::MessageKind;
 use super::survey::{NotificationKind, Suppression, Survey, has_relapsed_since};
 use crate::escalation::PageId;
-use crate::incidents::{Incident, LastNotified};
+use crate::incidents::{Incident, LastNotified, State};
 use crate::limits::NOTICE_INCIDENTS_MAX;
 use crate::notice::Status;
 use crate::settings::Settings;
@@ -21,6 +22,12 @@ pub(super) struct Topic {
     pub(super) entries: Vec<Entry>,
     /// When the receiver was last notified about this topic.
     pub(super) last_at: Option<Timestamp>,
+    /// Whether all its incidents are about channels that fail, so that any other channel may carry it.
+    pub(super) reports_broken_paging: bool,
+    /// Whether its last notification was lost, and is repeated through another channel.
+    pub(super) makes_up_for_loss: bool,
+    /// Set if it stands for a message that no route causes.
+    pub(super) message: Option<MessageKind>,
 }
 
 /// The state of one incident for the topic's receiver.
@@ -92,7 +99,16 @@ const IN_TRANSIT: i64 = 60_000;
 
 impl Topic {
     pub(super) fn new(id: TopicId, route: usize, receiver: String) -> Topic {
-        Topic { id, route, receiver, entries: Vec::new(), last_at: None }
+        Topic {
+            id,
+            route,
+            receiver,
+            entries: Vec::new(),
+            last_at: None,
+            reports_broken_paging: false,
+            makes_up_for_loss: false,
+            message: None,
+        }
     }
 
     pub(super) fn add(&mut self, entry: Entry, now: Timestamp) {
@@ -153,7 +169,9 @@ impl Topic {
                     after_grouping.max(self.after_last(route.interval))
                 }
             }
+            Occasion::Reminder if self.makes_up_for_loss => pending_since,
             Occasion::Reminder => self.after_last(route.repeat),
+            Occasion::AllResolved if self.was_told_after_end(survey) => pending_since,
             Occasion::AllResolved => self.after_last(route.interval),
         };
         let incidents = self.worst_first(survey, occasion);
@@ -210,6 +228,15 @@ impl Topic {
         new.any(|entry| {
             let incident = &survey.incidents[entry.incident];
             incident.case.check().is_some() && (entry.last.is_none() || has_relapsed_since(incident, entry.last))
+        })
+    }
+
+    /// Whether the incidents were already over when the receiver learned of them.
+    fn was_told_after_end(&self, survey: &Survey) -> bool {
+        self.entries.iter().filter(|entry| entry.kind == NotificationKind::Resolved).all(|entry| {
+            let incident = &survey.incidents[entry.incident];
+            matches!(incident.state, State::Resolved(_))
+                && entry.last.is_some_and(|last| last.as_of >= incident.changed)
         })
     }
 

@@ -174,11 +174,12 @@ impl Notifier {
             String::new()
         } else {
             format!(
-                ", in place of {}, which rejects notifications",
+                ", in place of {}, which does not take notifications",
                 self.settings.channel_name(&notice_record.receiver)
             )
         };
-        let result = match self.follow_ups.reach(notice_record) {
+        let result = match self.reach(notice_record) {
+            Reach::Unreported => "has accepted, but not confirmed as delivered, what was sent",
             Reach::Everyone => "was notified",
             Reach::Partial => "was notified only in part",
             Reach::NoOne => "did not get what was sent",

@@ -132,7 +132,7 @@ impl Notifier {
         if now < not_before {
             return Progress::NotDue { until: not_before };
         }
-        let via = self.via(topic);
+        let via = self.via(topic, now);
         match self.turn(&topic.id, delivery, via, now) {
             Some(turn) => Progress::Due { via, turn },
             None => Progress::CannotNotify { via },

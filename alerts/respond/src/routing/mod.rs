@@ -230,12 +230,19 @@ impl Routing {
         }
     }
 
+    /// Says why this node cannot page the person of this name, if so.
+    pub fn why_unreachable(&self, name: &str) -> Option<String> {
+        let Some(person) = self.settings.people.find(name) else {
+            return Some(format!("`{name}` cannot be paged: there is no user or receiver of this name"));
+        };
+        let is_usable = person.channels().iter().any(|channel| self.settings.can_page(channel));
+        let unusable = || format!("`{name}` cannot be paged: this node can use none of their contact methods");
+        lacks_methods(person).or_else(|| (!is_usable).then(unusable))
+    }
+
     /// Returns a sentence for each person with a coming shift who cannot be paged.
     fn unreachable(&self, schedule: &Schedule, now: Timestamp) -> Vec<String> {
-        let why = |name: &str| match self.settings.people.find(name) {
-            None => Some(format!("`{name}` cannot be paged: there is no user or receiver of this name")),
-            Some(person) => lacks_methods(person),
-        };
+        let why = |name: &str| self.why_unreachable(name);
         if schedule.people().into_iter().all(|name| why(name).is_none()) {
             return Vec::new();
         }

@@ -41,7 +41,7 @@ pub struct Settings {
     pub received: Timing,
     /// Whether checks that fail together count as one rule when incidents are grouped; `None` if that is not set.
     pub group_checks: Option<bool>,
-    /// Whether the node was set up with a release that did not group checks.
+    /// Whether any member was set up with a release that did not group checks.
     pub has_earlier_defaults: bool,
     /// Whether this node explains new incidents automatically.
     pub explain: bool,
@@ -76,7 +76,7 @@ pub struct Settings {
 pub struct Receiver {
     /// Whether it is also notified of resolutions.
     pub resolved: bool,
-    /// The receiver to notify instead while this one refuses.
+    /// The receiver to notify instead while this one fails.
     pub fallback: Option<String>,
     /// The channel's section, for [`Receivers::read`](crate::channel::Receivers::read).
     pub channel: Node,
@@ -97,6 +97,26 @@ impl Receiver {
     /// Whether it escalates on its own until it learns of an acknowledgement.
     pub(crate) fn takes_acknowledgements(&self) -> bool {
         self.is_of_kind("pagerduty")
+    }
+
+    /// Whether its provider can be asked what became of a message.
+    pub(crate) fn gives_receipts(&self) -> bool {
+        self.is_of_kind("sms") || self.is_call()
+    }
+
+    /// Whether its provider answers before it tries to deliver, and may yet fail.
+    pub fn only_accepts(&self) -> bool {
+        self.gives_receipts() || self.is_of_kind("teams")
+    }
+
+    /// Whether a message to it wakes somebody.
+    pub fn is_alarming(&self) -> bool {
+        self.is_call() || self.keeps_alerts_open()
+    }
+
+    /// Whether it goes on paging until it gets the resolution.
+    pub fn keeps_alerts_open(&self) -> bool {
+        self.is_of_kind("pagerduty") || self.is_of_kind("opsgenie")
     }
 
     /// Whether it rings a phone, which a resolution is not worth.

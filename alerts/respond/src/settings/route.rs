@@ -158,6 +158,8 @@ impl Settings {
         route.tests.iter().for_each(|test| add(&test.to_string()));
         match &route.group_by {
             GroupBy::Incident => add(&incident.to_string()),
+            // Whoever acknowledges its message must not acknowledge a real incident with it.
+            GroupBy::Labels(_) if case.is_drill() => add(&incident.to_string()),
             GroupBy::Labels(names) => {
                 for name in names {
                     add(name);

@@ -33,7 +33,7 @@ pub(crate) fn notice_record(incidents: &[IncidentId], as_of: Timestamp) -> Notic
 
 fn silence() -> Silence {
     let tests = ["host=~\"web.*\"", "severity!=\"critical\""].map(|test| test.parse().expect(test));
-    Silence { tests: tests.into(), from: after(60), until: after(3_600) }
+    Silence { tests: tests.into(), from: after(60), until: after(3_600), runs_workflows: true }
 }
 
 fn effects() -> Vec<ActionKind> {
@@ -55,6 +55,7 @@ fn effects() -> Vec<ActionKind> {
         forfeited: 3,
         goes_on_ms: 60_000,
         pause_ms: 30_000,
+        down: true,
         refused: false,
     };
     let step = StepRecord {

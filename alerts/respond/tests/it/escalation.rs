@@ -280,6 +280,7 @@ fn a_page_that_is_lost_after_the_provider_took_it_starts_the_next_method() {
         forfeited: 0,
         goes_on_ms: 0,
         pause_ms: 0,
+        down: false,
         refused: false,
     };
     world.act(0, ActionKind::Failed(loss));

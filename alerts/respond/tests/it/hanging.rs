@@ -62,8 +62,10 @@ fn each_hung_attempt_is_a_whole_turn_to_members_and_one_attempt_to_people() {
 fn a_receiver_that_hangs_for_all_gets_one_request_at_a_time() {
     for nodes in [1, 2, 5] {
         let world = run(1, &Plan { hanging: nodes, ..Plan::new(nodes, one_receiver()) }, 900);
-        assert!(world.alarms.len() > 20);
-        for pair in world.alarms.windows(2) {
+        // The incident about the outage is a notification of its own.
+        let alarms: Vec<_> = world.alarms.iter().filter(|it| it.incidents == world.alarms[0].incidents).collect();
+        assert!(alarms.len() > 20);
+        for pair in alarms.windows(2) {
             let apart_ms = pair[1].at.millis() - pair[0].at.millis();
             assert!((15_000..36_000).contains(&apart_ms), "{nodes} nodes: {apart_ms} ms");
         }

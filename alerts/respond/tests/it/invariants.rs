@@ -101,7 +101,10 @@ impl Run {
         let dies_after_sending = seed % 4 == 3;
         let mut world = World::new(seed, Plan { skew, dies_after_sending, ..Plan::new(nodes, with_policy(&chain())) });
         let tests = vec![format!("host={SILENCED}").parse().expect("a label test")];
-        world.act(0, ActionKind::Silence(Silence { tests, from: after(-DAY), until: after(90 * DAY) }));
+        world.act(
+            0,
+            ActionKind::Silence(Silence { tests, from: after(-DAY), until: after(90 * DAY), runs_workflows: false }),
+        );
         let (silence, _) = world.notifier(0).memory().silences().iter().next().expect("it was just made");
         let crashes = usize::from(dies_after_sending);
         Run { seed, world, silence, responsible_for: vec![0; nodes], sides: 1, crashes }

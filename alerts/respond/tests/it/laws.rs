@@ -20,7 +20,7 @@ fn incident(number: usize) -> IncidentId {
 
 fn silence(number: usize) -> Silence {
     let tests = vec![format!("host=\"{}\"", HOSTS[number % 3]).parse().expect("a test")];
-    Silence { tests, from: START, until: after(500) }
+    Silence { tests, from: START, until: after(500), runs_workflows: false }
 }
 
 fn silence_id(number: usize) -> SilenceId {

@@ -2,6 +2,7 @@
 
 mod actions;
 mod assets;
+mod broken_receivers;
 mod delivery;
 mod escalation;
 mod escalation_faults;

@@ -184,7 +184,12 @@ fn an_incident_goes_on_when_its_newest_event_is_erased() {
 #[test]
 fn alertmanager_3457_an_ended_silence_does_not_come_back() {
     let mut machine = Machine::new(1, 1);
-    let silence = Silence { tests: vec!["host=db1".parse().expect("a test")], from: START, until: after(9_000_000) };
+    let silence = Silence {
+        tests: vec!["host=db1".parse().expect("a test")],
+        from: START,
+        until: after(9_000_000),
+        runs_workflows: false,
+    };
     let id = silence.id(START);
     let action = |at, kind| Action { at, by: "ann".to_owned(), note: String::new(), kind };
     machine.feed(Input::Action(recorded(3, 9, action(after(5), ActionKind::ExpireSilence(id)))), after(5));

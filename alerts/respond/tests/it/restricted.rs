@@ -43,7 +43,8 @@ fn silences_and_referrals_of_a_restricted_member_are_ignored() {
     let mut hub = hub();
     let before = hub.memory().clone();
     let referral = decided(Decision::Refer("board".to_owned()), 1);
-    let silence = Silence { tests: vec!["host=till".parse().unwrap()], from: START, until: after(600) };
+    let silence =
+        Silence { tests: vec!["host=till".parse().unwrap()], from: START, until: after(600), runs_workflows: false };
     hub.apply_for_site(recorded(SHOP, 0, Action { kind: ActionKind::Silence(silence), ..referral.clone() }), START);
     hub.apply_for_site(recorded(SHOP, 1, referral), START);
     assert_eq!(*hub.memory(), before);

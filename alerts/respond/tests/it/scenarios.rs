@@ -303,7 +303,7 @@ fn a_silence_during_a_split_holds_where_it_is_known() {
         world.cut(&[0, 0, 1, 1, 1]);
         world.run_to(30);
         let tests = vec!["host=web1".parse().expect("a test")];
-        world.act(0, ActionKind::Silence(Silence { tests, from: START, until: after(3_600) }));
+        world.act(0, ActionKind::Silence(Silence { tests, from: START, until: after(3_600), runs_workflows: false }));
         world.run_to(32);
         let seen = case("brute-force", "web1", world.now, world.now);
         world.see(1, seen.clone());
@@ -323,10 +323,18 @@ fn an_edge_that_returns_after_30_days_pages_no_one_and_revives_no_silence() {
     for seed in 0..20 {
         let mut world = World::new(seed, Plan::new(3, one_receiver()));
         let tests = vec!["host=web1".parse().expect("a test")];
-        world.act(0, ActionKind::Silence(Silence { tests: tests.clone(), from: START, until: after(300 * DAY) }));
+        world.act(
+            0,
+            ActionKind::Silence(Silence {
+                tests: tests.clone(),
+                from: START,
+                until: after(300 * DAY),
+                runs_workflows: false,
+            }),
+        );
         world.run_to(10);
         world.cut(&[0, 0, 1]);
-        let made = Silence { tests, from: START, until: after(300 * DAY) }.id(START);
+        let made = Silence { tests, from: START, until: after(300 * DAY), runs_workflows: false }.id(START);
         world.act(0, ActionKind::ExpireSilence(made));
         // The edge node detects something while isolated, and the silence applies to it too.
         let old = case("brute-force", "web1", after(20), after(20));

@@ -83,7 +83,7 @@ route:
     );
     world.act(0, ActionKind::Incident(ids[0], Decision::Acknowledge(Some(after(3_600)))));
     let tests = vec!["rule=site-down".parse().expect("a test")];
-    world.act(0, ActionKind::Silence(Silence { tests, from: START, until: after(600) }));
+    world.act(0, ActionKind::Silence(Silence { tests, from: START, until: after(600), runs_workflows: false }));
     world.run_to(91);
     check_why(
         &world,

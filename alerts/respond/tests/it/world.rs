@@ -20,6 +20,8 @@ pub(crate) struct Plan {
     pub(crate) answer: fn(Timestamp) -> Outcome,
     /// A channel that gives this response instead.
     pub(crate) broken: Option<(&'static str, Outcome)>,
+    /// The only node that gets that response, if not all do.
+    pub(crate) broken_for: Option<usize>,
     /// Whether the first node to deliver a notification crashes before recording it.
     pub(crate) dies_after_sending: bool,
     /// Maximum clock skew in milliseconds.
@@ -48,6 +50,7 @@ impl Plan {
             gossip: 150.0,
             answer,
             broken: None,
+            broken_for: None,
             dies_after_sending,
             skew: 0,
             lost_answers,
@@ -333,7 +336,11 @@ impl World {
             return;
         }
         let mut outcome = match &self.plan.broken {
-            Some((channel, outcome)) if *channel == receiver => outcome.clone(),
+            Some((channel, outcome))
+                if *channel == receiver && self.plan.broken_for.is_none_or(|node| node == place) =>
+            {
+                outcome.clone()
+            }
             _ => (self.plan.answer)(self.now),
         };
         if matches!(outcome, Outcome::Delivered(_)) {
@@ -354,7 +361,7 @@ impl World {
     }
 
     /// Calls the notifier of a node, and schedules its effects.
-    fn run(&mut self, place: usize, call: impl FnOnce(&mut Notifier, Timestamp, &mut Vec<Effect>)) {
+    pub(crate) fn run(&mut self, place: usize, call: impl FnOnce(&mut Notifier, Timestamp, &mut Vec<Effect>)) {
         let node = &mut self.nodes[place];
         let now = self.now.plus_millis(node.skew);
         let Some(machine) = &mut node.machine else { return };

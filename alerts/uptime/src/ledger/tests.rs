@@ -17,7 +17,7 @@ fn second(number: i64) -> Timestamp {
 
 fn session(node: u8, started: i64) -> Session {
     // Nodes 1 and 11 share a site.
-    Session { started: second(started), site: format!("site-{}", node % 10), probes: true }
+    Session { started: second(started), site: format!("site-{}", node % 10), probes: true, groups_checks: true }
 }
 
 fn add(ledger: &mut Ledger, node: u8, at: i64, entry: Entry) {

@@ -19,9 +19,10 @@ use vigil_model::zone::Zone;
 pub use self::condition::Threshold;
 use self::condition::{Condition, Test};
 pub use self::schedule::Schedule;
-pub(crate) use self::step::OnFailure;
 pub use self::step::Step;
+pub(crate) use self::step::{DEFAULT_RETRIES, OnFailure};
 use crate::limits::STEPS_MAX;
+use crate::steps::Task;
 use crate::subject::{Attention, Facts, Subject};
 
 const NAME_BYTES_MAX: usize = 200;
@@ -110,6 +111,13 @@ impl Workflow {
     pub fn verdicts<'a>(&'a self, subject: &'a Subject, attention: Attention) -> impl Iterator<Item = (&'a str, bool)> {
         let facts = Facts { subject, attention, steps: &Value::Null };
         self.tests.iter().map(move |test| (test.text.as_str(), test.holds(&facts)))
+    }
+
+    /// Whether a step is meant for an incident that has just opened, and not for what comes after a wait.
+    pub(crate) fn announces(&self, step: usize) -> bool {
+        let has_waited =
+            self.steps[..step].iter().any(|step| matches!(step.task, Task::Wait(_) | Task::Ask(_) | Task::Action(_)));
+        matches!(self.trigger, Trigger::Thresholds | Trigger::Incident(IncidentEvent::Opened)) && !has_waited
     }
 
     /// Whether all conditions in VQL hold.
@@ -233,9 +241,13 @@ fn read_steps(options: &mut Options<'_, '_>, quoted: &BTreeSet<Place>) -> Vec<St
             return Vec::new();
         }
     };
-    let mut steps = Vec::new();
+    let mut steps: Vec<Step> = Vec::new();
     for (number, node) in (1..).zip(nodes) {
         let step = Step::read(node, number, &Scope { earlier: &steps, quoted }, options.faults());
+        // Its author may have built a fallback from the condition, which must not wait for hours.
+        for earlier in &mut steps {
+            earlier.persists &= !step.as_ref().is_some_and(|step| step.asks_about(earlier));
+        }
         steps.extend(step);
     }
     steps

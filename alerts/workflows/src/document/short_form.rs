@@ -6,11 +6,12 @@ use std::collections::BTreeMap;
 
 use vigil_model::tree::{Content, Entry, Node, Place};
 
+use super::step::DELAY_KEYS;
+
 /// The widths of a tab to try. They differ in effect only where tabs and spaces are mixed, as below `- key:`.
 pub(super) const TAB_WIDTHS: [usize; 4] = [2, 4, 8, 1];
 /// The columns of `- `.
 const DASH_WIDTH: usize = 2;
-const KEY: &str = "escalate_after";
 
 pub(super) struct Rewritten {
     pub(super) yaml: String,
@@ -61,10 +62,10 @@ pub(super) fn rewrite(text: &str, tab_width: usize) -> Rewritten {
         let is_in_block = block_key.is_some_and(|key| content.is_empty() || indent > key);
         if !is_in_block {
             content = with_spaces_as_separators(&content);
-            if let Some((delay, step)) = split_arrow(&content) {
+            if let Some((key, delay, step)) = split_arrow(&content) {
                 let at = Place { line: number, column: indent + DASH_WIDTH + 1 };
                 let value = Node { at, content: Content::Scalar(delay.to_owned()) };
-                rewritten.delays.insert(number, Entry { key: KEY.to_owned(), at, value });
+                rewritten.delays.insert(number, Entry { key: key.to_owned(), at, value });
                 content = format!("- {step}");
             }
             let key_column = indent + content.len() - content.trim_start_matches(['-', ' ']).len();
@@ -86,12 +87,13 @@ fn with_spaces_as_separators(content: &str) -> String {
     }
 }
 
-fn split_arrow(content: &str) -> Option<(&str, &str)> {
-    let rest = content.strip_prefix('-')?.trim_start().strip_prefix(KEY)?.strip_prefix(':')?;
+fn split_arrow(content: &str) -> Option<(&str, &str, &str)> {
+    let (key, rest) =
+        content.strip_prefix('-')?.trim_start().split_once(':').filter(|(key, _)| DELAY_KEYS.contains(key))?;
     let rest = unquoted(rest);
     let (delay, step) = rest.split_once("->").or_else(|| rest.split_once('→'))?;
     let is_in_comment = delay.contains('#');
-    if is_in_comment || step.trim().is_empty() { None } else { Some((unquoted(delay), step.trim())) }
+    if is_in_comment || step.trim().is_empty() { None } else { Some((key, unquoted(delay), step.trim())) }
 }
 
 fn unquoted(text: &str) -> &str {

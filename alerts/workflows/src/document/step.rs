@@ -12,9 +12,11 @@ use crate::limits::{ATTEMPT_TIME_MAX, RETRIES_MAX, WAIT_MAX};
 use crate::steps::{KINDS, Kind, Task, Wait};
 
 /// With the pauses between them, these outlast an outage of eight minutes.
-const DEFAULT_RETRIES: u64 = 12;
+pub(crate) const DEFAULT_RETRIES: u32 = 12;
 const DEFAULT_ATTEMPT_TIME: Duration = Duration::from_secs(15);
 const ID_BYTES_MAX: usize = 64;
+/// The key of [`Step::escalate_after`], and its alias.
+pub(super) const DELAY_KEYS: [&str; 2] = ["if_unattended_after", "escalate_after"];
 
 /// One step of a workflow.
 #[derive(Clone, Debug)]
@@ -28,6 +30,8 @@ pub struct Step {
     /// It is taken this long after the start of the run, if nobody has attended to the incident by then.
     pub escalate_after: Option<Duration>,
     pub(crate) retries: u32,
+    /// Whether it is retried for as long as the notification of a route, whatever `retries` says.
+    pub(crate) persists: bool,
     /// For the answer if the step waits for one, and otherwise for one attempt.
     pub(crate) timeout: Duration,
     pub(crate) on_failure: OnFailure,
@@ -51,8 +55,12 @@ impl Step {
 
         let id = read_id(&mut options, kind.name, scope.earlier);
         let condition = options.read("if", Test::parse);
-        let escalate_after = options.duration("escalate_after", WAIT_MAX);
-        let retries = options.number("retries", 0, RETRIES_MAX).unwrap_or(DEFAULT_RETRIES) as u32;
+        let delays = DELAY_KEYS.map(|key| options.duration(key, WAIT_MAX));
+        if delays.iter().all(Option::is_some) {
+            options.fault(node.at, "`escalate_after` is another name for `if_unattended_after`; set only one");
+        }
+        let escalate_after = delays.into_iter().flatten().next();
+        let retries = options.number("retries", 0, RETRIES_MAX);
         let timeout = options.duration("timeout", if kind.patience.is_some() { WAIT_MAX } else { ATTEMPT_TIME_MAX });
         let timeout = timeout.or(kind.patience).unwrap_or(DEFAULT_ATTEMPT_TIME);
         if timeout.is_zero() {
@@ -67,7 +75,9 @@ impl Step {
         options.finish();
         let task = task?;
         let on_failure = on_failure.unwrap_or(if task.is_page() { OnFailure::Continue } else { OnFailure::Stop });
-        Some(Step { at: node.at, id, kind, task, condition, escalate_after, retries, timeout, on_failure })
+        let persists = retries.is_none() && on_failure == OnFailure::Continue && matches!(task, Task::Notify(_));
+        let retries = retries.map_or(DEFAULT_RETRIES, |retries| retries as u32);
+        Some(Step { at: node.at, id, kind, task, condition, escalate_after, retries, persists, timeout, on_failure })
     }
 
     /// Returns how long one attempt may take.
@@ -78,6 +88,11 @@ impl Step {
     /// Whether it pages on time, whatever becomes of the steps before it.
     pub(crate) fn is_timer(&self) -> bool {
         self.escalate_after.is_some() && self.task.is_page()
+    }
+
+    /// Whether its condition reads the results of another step.
+    pub(crate) fn asks_about(&self, other: &Step) -> bool {
+        self.condition.as_ref().is_some_and(|condition| condition.text.contains(&format!("steps.{}.", other.id)))
     }
 
     pub fn needs_incident(&self) -> bool {
@@ -91,7 +106,9 @@ impl Step {
             *settings = json!({ self.kind.main: settings.take() });
         }
         written["id"] = json!(self.id);
-        written["retries"] = json!(self.retries);
+        if !self.persists {
+            written["retries"] = json!(self.retries);
+        }
         written["timeout"] = json!(duration_text(self.timeout));
         written["on_failure"] = json!(if self.on_failure == OnFailure::Stop { "stop" } else { "continue" });
     }

@@ -52,6 +52,8 @@ impl Active {
         let is_news = sighting.changed >= Some(self.since);
         match (event, sighting.attention) {
             (IncidentEvent::Opened, Attention::Open) => true,
+            (IncidentEvent::Opened, Attention::Silenced) => sighting.changed.is_some(),
+            (IncidentEvent::Opened, Attention::Resolved) => sighting.has_slipped_by && is_news,
             // Somebody was faster than this member's turn.
             (IncidentEvent::Opened, Attention::Acknowledged) => sighting.subject.to >= self.since.millis(),
             (IncidentEvent::Acknowledged, Attention::Acknowledged) | (IncidentEvent::Resolved, Attention::Resolved) => {

@@ -7,7 +7,7 @@ use super::Situation;
 use crate::document::OnFailure;
 use crate::limits::WAIT_MAX;
 use crate::runs::{Change, Detail, Ending, Phase, Report, Run, Slot, Standing, StepResult};
-use crate::steps::Task;
+use crate::steps::{StartDrill, Task};
 use crate::subject::Facts;
 use crate::{Attention, Step, Workflow};
 
@@ -103,6 +103,9 @@ impl Survey<'_> {
                     is_blocked = true;
                 }
                 Some(StepResult::Failed) => ending = ending.max(Ending::Partial),
+                Some(StepResult::Done) if self.run.output(slot)[Report::IS_INCOMPLETE] == true => {
+                    ending = ending.max(Ending::Partial)
+                }
                 Some(StepResult::Done | StepResult::Skipped) => {}
                 _ if is_blocked && !is_timer => {}
                 None if self.agenda.is_open && self.may_come_to_hold(index) => is_blocked = true,
@@ -119,11 +122,11 @@ impl Survey<'_> {
 
     /// Whether the condition of a step does not hold, but asks about an earlier step that is still under way.
     fn may_come_to_hold(&self, index: usize) -> bool {
-        let Some(condition) = self.unmet_condition(&self.workflow.steps[index]) else { return false };
-        self.workflow.steps[..index].iter().enumerate().any(|(step, earlier)| {
-            condition.contains(&format!("steps.{}.", earlier.id))
-                && !self.is_finished(Slot { step, phase: Phase::Perform })
-        })
+        let asking = &self.workflow.steps[index];
+        self.unmet_condition(asking).is_some()
+            && self.workflow.steps[..index].iter().enumerate().any(|(step, earlier)| {
+                asking.asks_about(earlier) && !self.is_finished(Slot { step, phase: Phase::Perform })
+            })
     }
 
     fn unmet_condition<'s>(&self, step: &'s Step) -> Option<&'s str> {
@@ -140,6 +143,8 @@ impl Survey<'_> {
             let is_unwanted = match self.run.standing(performed).map(|standing| standing.result) {
                 Some(StepResult::Done) => ending == Ending::Failed,
                 Some(StepResult::Waiting) => ending >= Ending::Failed,
+                // One stuck host must not lift the block on all others.
+                Some(StepResult::Failed) if !self.workflow.steps[index].task.sites().is_empty() => false,
                 // It has timed out. If the action itself had failed, its state would be known.
                 Some(StepResult::Failed) => self.run.output(performed)["state"].is_null(),
                 _ => false,
@@ -249,6 +254,7 @@ impl Survey<'_> {
         let since = waiting.entry.at;
         let end = match &step.task {
             Task::Wait(wait) => wait.end(since, self.attention, now),
+            Task::Drill(_) => StartDrill::end(self.run.output(slot), self.situation.incidents),
             Task::Action(_) => {
                 (self.situation.action_result)(self.run.output(slot)[Report::ACTION].as_str()?, slot.phase)
             }

@@ -4,13 +4,15 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 use vigil_model::{Backoff, Timestamp};
+use vigil_respond::Settings;
 
 use crate::runs::{Detail, Report, RunRecord, Slot, StepResult, derive_key};
 use crate::steps::StepError;
 use crate::{Context, Step, Workflow};
 
+const PAUSE_MAX: u64 = 60_000;
 /// The pauses between attempts.
-const RETRY: Backoff = Backoff::doubling_ms(1_000, 60_000);
+const RETRY: Backoff = Backoff::doubling_ms(1_000, PAUSE_MAX);
 /// The longest pause that a server may ask for, in milliseconds.
 const ASKED_PAUSE_MAX: i64 = 3_600_000;
 
@@ -30,6 +32,7 @@ pub struct Job {
     pub(crate) unconfirmed_for: Option<i64>,
     /// Whether a member that cannot be reached may be doing the same.
     pub(crate) is_partitioned: bool,
+    pub(crate) retries: u32,
 }
 
 impl Job {
@@ -54,7 +57,12 @@ impl Job {
 
     /// Returns the report of a failed attempt.
     pub fn failure(&self, error: &StepError) -> Report {
-        failure(self.step(), self.number, self.unconfirmed_for.is_some(), error)
+        failure(self.retries, self.number, self.unconfirmed_for.is_some(), error)
+    }
+
+    /// Returns the report of an attempt that could not begin. It is never the last.
+    pub(crate) fn postponement(&self, reason: &StepError) -> Report {
+        failure(u32::MAX, self.number, self.unconfirmed_for.is_some(), reason)
     }
 
     pub(super) fn record(&self, report: Report, at: Timestamp) -> RunRecord {
@@ -71,10 +79,15 @@ impl Job {
     }
 }
 
+pub(super) fn retries(step: &Step, settings: &Settings) -> u32 {
+    let until_given_up = u32::try_from(settings.give_up_after.unsigned_abs() / PAUSE_MAX).unwrap_or(u32::MAX);
+    if step.persists { step.retries.saturating_add(until_given_up) } else { step.retries }
+}
+
 /// Decides whether another attempt follows.
-pub(super) fn failure(step: &Step, attempt: u32, was_unconfirmed: bool, error: &StepError) -> Report {
+pub(super) fn failure(retries: u32, attempt: u32, was_unconfirmed: bool, error: &StepError) -> Report {
     let unconfirmed = matches!(error, StepError::Unconfirmed(_));
-    if attempt >= step.retries || matches!(error, StepError::Refused(_)) {
+    if attempt >= retries || matches!(error, StepError::Refused(_)) {
         let caveat = if unconfirmed || was_unconfirmed {
             "; a request was not confirmed, and may have had its effect"
         } else {

@@ -5,6 +5,7 @@
 //! members thus never act twice, even if they learn of an incident at different times. A claim without a report counts
 //! as an attempt that may have had its effect.
 
+mod again;
 mod catalog;
 mod claims;
 mod due;
@@ -48,6 +49,8 @@ pub struct Situation<'a> {
     pub action_result: &'a dyn Fn(&str, Phase) -> Option<Report>,
     /// Returns the name of the member on whose host an action runs.
     pub action_node: &'a dyn Fn(&str) -> Option<String>,
+    /// Returns from when an action no longer protects, unless a person or a guard rail has ended it.
+    pub action_lapse: &'a dyn Fn(&str) -> Option<Timestamp>,
 }
 
 impl Situation<'_> {
@@ -178,7 +181,7 @@ impl Engine {
         for active in situation.catalog.applying_to(sighting, situation.crossed) {
             let has_run = |it: &Active| self.has_run_for(it, sighting, runs);
             // An exclusive policy keeps its incident, even if its conditions no longer hold.
-            if has_run(active) || situation.catalog.active().iter().any(|it| it.excludes(active) && has_run(it)) {
+            if situation.catalog.active().iter().any(|it| it.excludes(active) && has_run(it)) {
                 continue;
             }
             // Findings can arrive before the events that hold the labels.
@@ -186,9 +189,46 @@ impl Engine {
             let may_lack_labels =
                 subject.labels.len() <= OWN_LABELS.len() && subject.origin.is_some_and(|origin| origin != self.me);
             let readiness = if may_lack_labels { Readiness::Lacking } else { Readiness::Ready };
-            let run = self.incident_run_id(active, &sighting.id, sighting.reopenings);
-            self.start(active, run, Some(sighting.id), subject, readiness, situation);
+            if has_run(active) {
+                self.start_again(active, sighting, readiness, runs, situation);
+            } else {
+                let run = self.incident_run_id(active, &sighting.id, sighting.reopenings);
+                let start = self.start(active, run, Some(sighting.id), subject, readiness, situation);
+                self.append(start);
+            }
         }
+    }
+
+    /// Runs a workflow anew for an incident that has reopened, and repeats its blocks for one that goes on.
+    fn start_again(
+        &mut self,
+        active: &Active,
+        sighting: &Sighting,
+        readiness: Readiness,
+        runs: &Runs,
+        situation: &Situation<'_>,
+    ) {
+        let earlier = runs.about(&sighting.names, &active.id);
+        if let Some(resolved) = again::reopened(active, sighting, &earlier) {
+            let run = self.run_id(&active.id, &format_args!("{} after {resolved}", sighting.id));
+            if !runs.has_started(&run) {
+                let start = self.start(active, run, Some(sighting.id), &sighting.subject, readiness, situation);
+                return self.append(start);
+            }
+        }
+        let Some(previous) = again::lapsed(sighting, &earlier, runs, situation) else { return };
+        let subject = Subject { is_repetition: true, ..sighting.subject.clone() };
+        if let Some(start) =
+            self.start(active, again::successor(previous), previous.incident, &subject, readiness, situation)
+        {
+            // First, so that no member sees the run without them.
+            self.append(again::skipped_steps(active, previous, &earlier, &start, situation));
+            self.append([start]);
+        }
+    }
+
+    fn append(&mut self, records: impl IntoIterator<Item = RunRecord>) {
+        self.effects.extend(records.into_iter().map(|record| Effect::Append(Box::new(record))));
     }
 
     fn incident_run_id(&self, active: &Active, incident: &IncidentId, reopenings: u32) -> String {
@@ -217,10 +257,12 @@ impl Engine {
         let subject = Subject::of_instant(&active.workflow.name, instant);
         if active.thresholds_hold(situation.crossed) && active.workflow.admits(&subject, Attention::Open) {
             self.instants.insert(active.id.clone(), instant);
-            self.start(active, run, None, &subject, Readiness::Ready, situation);
+            let start = self.start(active, run, None, &subject, Readiness::Ready, situation);
+            self.append(start);
         }
     }
 
+    /// Returns the record that starts a run, once it is this member's turn.
     fn start(
         &mut self,
         active: &Active,
@@ -229,17 +271,17 @@ impl Engine {
         subject: &Subject,
         readiness: Readiness,
         situation: &Situation<'_>,
-    ) {
+    ) -> Option<RunRecord> {
         let patience = Turn::new(self.me, situation.peers, &active.id, 0).patience(readiness);
         if self.stopwatches.elapsed(&run, Awaited::Writing(Change::Start), situation.now) < patience {
-            return;
+            return None;
         }
         let mut subject = subject.clone();
         // A node that is alone leaves no doubt about where to act.
         if situation.peers.members.len() == 1 {
             subject.origin = Some(self.me);
         }
-        self.effects.push(Effect::Append(Box::new(active.start(run, incident, subject, "", situation.now))));
+        Some(active.start(run, incident, subject, "", situation.now))
     }
 
     fn advance_runs(&mut self, runs: &mut Runs, situation: &Situation<'_>) {
@@ -308,7 +350,11 @@ impl Engine {
             return;
         }
         let readiness = match workflow.steps[key.slot.step].task.check(situation.routing) {
-            Ok(()) => self.readiness(run, situation),
+            Ok(()) => match self.readiness(run, situation) {
+                // It may be the only member that the server rejects.
+                Readiness::Leading if Turn::changes_at(key.number) => Readiness::Ready,
+                readiness => readiness,
+            },
             Err(_) => Readiness::Lacking,
         };
         let turn = Turn::new(self.me, situation.peers, &key.workflow, key.number);
@@ -342,7 +388,8 @@ impl Engine {
             }
             Decision::ReportLost => {
                 let lost = StepError::Unconfirmed("the member that made the attempt has not reported on it".to_owned());
-                let (change, detail) = job::failure(step, key.number, true, &lost).into_change(key.slot, key.number);
+                let retries = job::retries(step, &situation.routing.settings);
+                let (change, detail) = job::failure(retries, key.number, true, &lost).into_change(key.slot, key.number);
                 self.write_in_turn(run, run.record(change, Some(detail), situation.now), situation);
             }
         }
@@ -356,6 +403,7 @@ fn job(run: &Run, key: &FlightKey, situation: &Situation<'_>) -> Option<Job> {
         subject: run.subject().cloned().unwrap_or_default(),
         attention: situation.attention(run).unwrap_or_default(),
         steps: run.results(),
+        started_by: run.first(Change::Start).and_then(|(_, detail)| Some(detail?.by.clone())).unwrap_or_default(),
         ..Context::default()
     };
     Some(Job {
@@ -369,6 +417,7 @@ fn job(run: &Run, key: &FlightKey, situation: &Situation<'_>) -> Option<Job> {
         earlier_output: run.output(key.slot).clone(),
         unconfirmed_for: unconfirmed_for(run, key.slot),
         is_partitioned: situation.is_partitioned(),
+        retries: job::retries(&run.workflow.as_ref()?.steps[key.slot.step], &situation.routing.settings),
     })
 }
 

@@ -27,6 +27,11 @@ impl Turn {
         Turn { place, before: order.into_iter().take_while(|member| *member != me).collect() }
     }
 
+    /// Whether another member goes first than in the attempt before.
+    pub(super) fn changes_at(attempt: u32) -> bool {
+        attempt > 0 && attempt.is_multiple_of(ATTEMPTS_PER_TURN)
+    }
+
     pub(super) fn is_first(&self) -> bool {
         self.before.is_empty()
     }

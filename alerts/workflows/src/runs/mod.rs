@@ -6,7 +6,7 @@ mod run;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 
-use vigil_model::{Hash, NodeId};
+use vigil_model::{Hash, IncidentId, NodeId};
 
 pub use self::record::{ACTION_PREFIX, Change, Detail, Ending, Phase, Report, RunRecord, Slot, StepResult, derive_key};
 pub use self::run::{Entry, Question, Run, RunError, Standing};
@@ -19,6 +19,7 @@ const ENTRY_BYTES: usize = 250;
 #[derive(Debug, Default)]
 pub struct Runs {
     by_id: BTreeMap<String, Run>,
+    by_incident: BTreeSet<(IncidentId, String)>,
     /// The runs that may have something left to do. Only these cost time.
     unsettled: BTreeSet<String>,
     /// The runs for incidents that were dropped for lack of room. They must not start again.
@@ -53,6 +54,7 @@ impl Runs {
         }
         run.bytes += bytes;
         self.bytes += bytes;
+        self.by_incident.extend(run.incident.map(|incident| (incident, id.clone())));
         self.unsettled.insert(id);
         if self.bytes > HISTORY_BYTES_MAX.max(self.bytes_kept + HISTORY_BYTES_MAX / 10) {
             self.make_room();
@@ -82,13 +84,23 @@ impl Runs {
         {
             self.bytes -= run.bytes;
             self.unsettled.remove(&id);
-            self.forgotten.extend(run.incident.map(|_| id));
+            if let Some(incident) = run.incident {
+                self.by_incident.remove(&(incident, id.clone()));
+                self.forgotten.insert(id);
+            }
         }
         self.bytes_kept = self.bytes;
     }
 
     pub fn get(&self, id: &str) -> Option<&Run> {
         self.by_id.get(id)
+    }
+
+    /// Returns the runs that a workflow has started for an incident with these ids.
+    pub(crate) fn about(&self, names: &[IncidentId], workflow: &str) -> Vec<&Run> {
+        let of_name = |name| self.by_incident.range((name, String::new())..).take_while(move |(it, _)| *it == name);
+        let runs = names.iter().copied().flat_map(of_name).filter_map(|(_, id)| self.get(id));
+        runs.filter(|run| run.workflow_id == workflow && self.has_started(&run.id)).collect()
     }
 
     pub fn all(&self) -> impl Iterator<Item = &Run> {

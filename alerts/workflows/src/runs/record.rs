@@ -159,10 +159,12 @@ pub struct Report {
 }
 
 impl Report {
-    /// In the output of an action: its id.
+    /// In the output of an action: its id, or with several hosts their ids, separated by spaces.
     pub const ACTION: &str = "action";
     /// In the output of a notification: whether another is due when the incident is over.
     pub(crate) const FOLLOWS_UP: &str = "follows_up";
+    /// In the output of a step that is done: whether a part of it had no effect.
+    pub(crate) const IS_INCOMPLETE: &str = "incomplete";
     /// In the output of a skipped page: whether it is due if the incident is open again.
     pub(crate) const IS_PUT_OFF: &str = "put_off";
     /// In the output of a question that has not reached all its receivers yet: its text.

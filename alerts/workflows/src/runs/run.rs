@@ -98,6 +98,20 @@ impl Run {
             || (0..workflow.steps.len()).any(has_acted)
     }
 
+    pub(crate) fn is_repetition(&self) -> bool {
+        self.subject().is_some_and(|subject| subject.is_repetition)
+    }
+
+    /// Returns when it last recorded that something was not done. It may still be running.
+    pub fn last_failure(&self) -> Option<Timestamp> {
+        let is_failure = |change: Change| match change {
+            Change::Report { result, .. } => result == StepResult::Failed,
+            Change::End { ending } => matches!(ending, Ending::Partial | Ending::Failed),
+            _ => false,
+        };
+        self.entries().filter(|(entry, _)| is_failure(entry.change)).map(|(entry, _)| entry.at).max()
+    }
+
     pub fn started(&self) -> Timestamp {
         self.entries.keys().next().map_or(Timestamp::MIN, |entry| entry.at)
     }

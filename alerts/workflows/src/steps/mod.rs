@@ -5,6 +5,7 @@
 
 mod action;
 mod ask;
+mod drill;
 mod escalate;
 mod http;
 mod notify;
@@ -19,11 +20,12 @@ use std::time::Duration;
 use vigil_model::tree::{Fault, Options};
 use vigil_respond::routing::Routing;
 
-pub use self::action::ActionOrder;
+pub use self::action::{ActionOrder, Site};
 pub(crate) use self::ask::Ask;
+pub(crate) use self::drill::StartDrill;
 pub use self::services::{NoResponse, Response, Rows, Services, StepError};
 pub(crate) use self::wait::Wait;
-use crate::document::Scope;
+use crate::document::{OnFailure, Scope};
 use crate::limits::WAIT_MAX;
 use crate::runs::{Phase, Report};
 use crate::{Job, Workflow};
@@ -43,6 +45,7 @@ pub(crate) enum Task {
     Ask(Ask),
     Action(action::Act),
     Wait(Wait),
+    Drill(StartDrill),
 }
 
 /// A kind of step.
@@ -68,6 +71,7 @@ pub(crate) static KINDS: &[Kind] = &[
     Kind { name: "ask", main: "question", patience: Some(HOUR), read: ask::read },
     Kind { name: "action", main: "verb", patience: Some(HOUR), read: action::read },
     Kind { name: "wait", main: "for", patience: Some(WAIT_MAX), read: wait::read },
+    Kind { name: "drill", main: "for", patience: Some(WAIT_MAX), read: drill::read },
 ];
 
 /// A job, with this node's means to do it.
@@ -93,6 +97,7 @@ impl Attempt<'_> {
             (Task::Report(report), _) => report.perform(self),
             (Task::Ask(ask), _) => ask.perform(self),
             (Task::Wait(wait), _) => Ok(wait.begin()),
+            (Task::Drill(drill), _) => drill.perform(self),
         };
         result.unwrap_or_else(|error| self.job.failure(&error))
     }
@@ -112,6 +117,7 @@ impl Attempt<'_> {
             Task::Report(report) => report.preview(self.routing),
             Task::Ask(ask) => ask.preview(self),
             Task::Wait(wait) => Ok(wait.preview()),
+            Task::Drill(drill) => Ok(drill.preview()),
         }
     }
 }
@@ -120,6 +126,14 @@ impl Task {
     /// Whether it tells people of the incident. Neither its failure nor that of another step may keep them uninformed.
     pub(crate) fn is_page(&self) -> bool {
         matches!(self, Task::Notify(_) | Task::Escalate(_))
+    }
+
+    pub(crate) fn is_block(&self) -> bool {
+        matches!(self, Task::Action(act) if act.verb.is_block())
+    }
+
+    pub(crate) fn sites(&self) -> &[Site] {
+        if let Task::Action(action) = self { &action.sites } else { &[] }
     }
 
     /// Checks that this node has the receivers, policies, secrets and hosts that it needs.
@@ -132,12 +146,31 @@ impl Task {
             Task::Webhook(webhook) => webhook.check(&routing.secrets),
             Task::Report(report) => report.check(routing),
             Task::Ask(ask) => ask.check(routing),
-            Task::Query(_) | Task::Action(_) | Task::Wait(_) => Ok(()),
+            Task::Query(_) | Task::Action(_) | Task::Wait(_) | Task::Drill(_) => Ok(()),
         }
     }
 }
 
 impl Workflow {
+    /// Returns a warning for each step through which a broken tracker would leave an attacker unblocked.
+    pub fn weak_points(&self) -> Vec<Fault> {
+        let Some(last_block) = self.steps.iter().rposition(|step| step.task.is_block()) else { return Vec::new() };
+        let mut warnings = Vec::new();
+        for (index, step) in self.steps.iter().enumerate() {
+            let advice = match step.task {
+                Task::Ticket(_) | Task::UpdateTicket(_) if index < last_block => {
+                    "a block waits while the tracker is down; move this step after it"
+                }
+                Task::Ticket(_) | Task::UpdateTicket(_) if step.on_failure == OnFailure::Stop => {
+                    "if it fails, a block is reverted; give it `on_failure: continue`"
+                }
+                _ => continue,
+            };
+            warnings.push(Fault { at: step.at, message: format!("step `{}`: {advice}", step.id) });
+        }
+        warnings
+    }
+
     /// Returns a warning for each step that this node cannot perform.
     pub fn obstacles(&self, routing: &Routing) -> Vec<Fault> {
         let failing = self.steps.iter().filter_map(|step| Some((step, step.task.check(routing).err()?)));

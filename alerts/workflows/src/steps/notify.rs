@@ -3,17 +3,19 @@
 use serde_json::{Map, Value, json};
 use vigil_model::tree::Options;
 use vigil_respond::routing::Routing;
-use vigil_respond::{Notice, Status};
+use vigil_respond::{Notice, Status, belated};
 
 use super::services::accepted;
 use super::{Attempt, StepError, Task};
 use crate::Attention;
-use crate::document::Scope;
+use crate::document::{DEFAULT_RETRIES, Scope};
 use crate::runs::{Report, StepResult, derive_key};
 use crate::template::{Syntax, Template};
 
 /// In the output: the receiver's handle for each destination that has the message.
 const SENT: &str = "sent";
+/// In the output: the channel that has it instead, for each destination that did not take it.
+const FALLBACKS: &str = "fallbacks";
 
 #[derive(Clone, Debug)]
 pub(crate) struct Notify {
@@ -52,24 +54,35 @@ impl Notify {
         if destinations.is_empty() {
             self.check(attempt.routing)?;
         }
-        let notice = self.notice(attempt).unwrap_or_else(|error| {
+        let mut notice = self.notice(attempt).unwrap_or_else(|error| {
             problems.push(StepError::Refused(format!("with the default text: {error}")));
             context.notice()
         });
+        // A paging service ignores the resolution of an alert that it has never had.
+        if notice.status == Status::Resolved && attempt.job.workflow.announces(attempt.job.slot.step) {
+            notice.status = Status::Firing;
+            notice.title = belated(&notice.title);
+        }
         let mut report = send(attempt, &destinations, &notice, &Value::Null);
         if let (StepResult::Done, Some(problem)) = (report.result, problems.first()) {
             report.result = StepResult::Failed;
             report.summary = format!("{}, but {problem}", report.summary);
         }
-        let is_ongoing = context.incident.is_some() && context.attention != Attention::Resolved;
-        let awaits_end = |to: &Destination| to.awaits_end(attempt.routing, &report.output[SENT]);
-        report.output[Report::FOLLOWS_UP] = json!(is_ongoing && destinations.iter().any(awaits_end));
+        // Those who have it must not wait for hours to learn of the end.
+        let has_reached_some = report.output[SENT].as_object().is_some_and(|sent| !sent.is_empty());
+        let is_pointless = has_reached_some && context.attention == Attention::Resolved;
+        if is_pointless && attempt.job.number >= DEFAULT_RETRIES && !report.result.is_final() {
+            report.result = StepResult::Failed;
+        }
+        let awaits_end = |to: &Destination| to.awaits_end(attempt.routing, &report.output);
+        report.output[Report::FOLLOWS_UP] =
+            json!(context.incident.is_some() && notice.status == Status::Firing && destinations.iter().any(awaits_end));
         Ok(report)
     }
 
     /// Tells those who were notified that the incident is over, which also closes an alert at a paging service.
     pub(super) fn resolve(&self, attempt: &Attempt<'_>) -> Result<Report, StepError> {
-        let first = &attempt.job.own_result()[SENT];
+        let first = attempt.job.own_result();
         let (mut destinations, _) = self.to.available(attempt.routing);
         destinations.retain(|to| to.awaits_end(attempt.routing, first));
         if destinations.is_empty() {
@@ -98,11 +111,13 @@ impl Notify {
     }
 }
 
-/// Sends to the destinations that no earlier attempt has reached. `first` has their handles for the thread.
+/// Sends to the destinations that no earlier attempt has reached. `first` is the output of the thread's first message.
 pub(super) fn send(attempt: &Attempt<'_>, destinations: &[Destination], notice: &Notice, first: &Value) -> Report {
     let job = attempt.job;
     let mut sent: Map<String, Value> = job.earlier_output[SENT].as_object().cloned().unwrap_or_default();
+    let mut fallbacks = job.earlier_output[FALLBACKS].as_object().cloned().unwrap_or_default();
     let mut errors = Vec::new();
+    let mut is_only_held_back = true;
     // A server that hangs uses up the time of an attempt, so each attempt begins with another.
     for destination in destinations.iter().cycle().skip(job.number as usize).take(destinations.len()) {
         let name = destination.name();
@@ -111,19 +126,34 @@ pub(super) fn send(attempt: &Attempt<'_>, destinations: &[Destination], notice: 
         }
         let id = derive_key(&[&job.key(), &name]);
         let thread = derive_key(&["thread", &job.step_key(), &name]);
-        let notice = Notice { id, thread, address: destination.address.clone(), ..notice.clone() };
-        let handle = first[&name].as_str().filter(|handle| !handle.is_empty());
-        match accepted(&name, attempt.services.notify(&destination.channel, notice, handle)) {
-            Ok(handle) => _ = sent.insert(name, handle.into()),
-            Err(error) => errors.push(error),
+        let channel = destination.holder(first);
+        let address = destination.address.clone().filter(|_| channel == destination.channel);
+        let notice = Notice { id, thread, address, ..notice.clone() };
+        let handle = first[SENT][&name].as_str().filter(|handle| !handle.is_empty());
+        let (via, outcome) = attempt.services.notify(channel, notice, handle);
+        match accepted(&name, outcome) {
+            Ok(handle) if via.as_ref() == Some(&destination.channel) => _ = sent.insert(name, handle.into()),
+            Ok(_) => {
+                sent.insert(name.clone(), "".into());
+                fallbacks.insert(name, via.into());
+            }
+            Err(error) => {
+                is_only_held_back &= via.is_none();
+                errors.push(error);
+            }
         }
     }
+    let output = json!({ SENT: sent, FALLBACKS: fallbacks });
     // One channel's refusal does not end the retries for another.
     let report = match errors.iter().min_by_key(|error| matches!(error, StepError::Refused(_))) {
+        Some(error) if is_only_held_back => job.postponement(error),
         Some(error) => job.failure(error),
-        None => Report::done(format!("notified {}", names(destinations))),
+        None => {
+            let reached: Vec<String> = destinations.iter().map(|to| to.as_reached(attempt.routing, &output)).collect();
+            Report::done(format!("notified {}", reached.join(", ")))
+        }
     };
-    report.with_output(json!({ SENT: sent }))
+    report.with_output(output)
 }
 
 pub(super) fn names(destinations: &[Destination]) -> String {
@@ -137,9 +167,22 @@ impl Destination {
             .map_or_else(|| self.channel.clone(), |address| format!("{address} through {}", self.channel))
     }
 
-    fn awaits_end(&self, routing: &Routing, sent: &Value) -> bool {
-        let receiver = routing.settings.receivers.get(&self.channel);
-        sent[self.name()].is_string() && receiver.is_some_and(|receiver| receiver.resolved && !receiver.is_call())
+    /// Returns the channel that has the message of a step with this output.
+    fn holder<'a>(&'a self, output: &'a Value) -> &'a str {
+        output[FALLBACKS][self.name()].as_str().unwrap_or(&self.channel)
+    }
+
+    fn as_reached(&self, routing: &Routing, output: &Value) -> String {
+        let holder = self.holder(output);
+        let name = if holder == self.channel { self.name() } else { format!("{holder} in place of {}", self.name()) };
+        let only_accepts = routing.settings.receivers.get(holder).is_some_and(|receiver| receiver.only_accepts());
+        if only_accepts { format!("{name} (accepted, not confirmed)") } else { name }
+    }
+
+    fn awaits_end(&self, routing: &Routing, output: &Value) -> bool {
+        let receiver = routing.settings.receivers.get(self.holder(output));
+        output[SENT][self.name()].is_string()
+            && receiver.is_some_and(|receiver| receiver.resolved && !receiver.is_call())
     }
 }
 

@@ -3,24 +3,29 @@
 use std::time::Duration;
 
 use serde_json::Value;
-use vigil_model::IncidentId;
+use vigil_model::{IncidentId, NodeId};
 use vigil_query::Query;
 use vigil_respond::channel::Request;
 use vigil_respond::routing::SecretError;
-use vigil_respond::{Notice, Outcome};
+use vigil_respond::{Labels, Notice, Outcome};
 
-use super::ActionOrder;
+use super::{ActionOrder, Site};
+use crate::Subject;
 use crate::template::RenderError;
 
 /// The IO of one attempt. Calls block, and together take no longer than the step's timeout.
 pub trait Services {
     fn http(&self, request: &Request) -> Result<Response, NoResponse>;
 
-    /// Sends through a channel. `first` is the receiver's handle for an earlier message of the thread.
-    fn notify(&self, channel: &str, notice: Notice, first: Option<&str>) -> Outcome;
+    /// Sends through the notifier, and also returns the channel that it has chosen: this one, or a fallback. `first` is
+    /// the receiver's handle for an earlier message of the thread.
+    fn notify(&self, channel: &str, notice: Notice, first: Option<&str>) -> (Option<String>, Outcome);
 
     /// Lets an escalation policy page for an incident. Doing it again changes nothing.
     fn refer(&self, incident: IncidentId, policy: &str) -> Result<(), StepError>;
+
+    /// The same key gives the same drill.
+    fn start_drill(&self, key: String, labels: Labels, duration: Duration) -> Result<IncidentId, StepError>;
 
     /// Searches the log events.
     fn query(&self, query: Query, limit: usize) -> Result<Rows, StepError>;
@@ -28,14 +33,20 @@ pub trait Services {
     /// Returns the report of the past week as a notification.
     fn weekly_report(&self) -> Result<Notice, StepError>;
 
+    /// Returns the members at these sites that may act on the subject's evidence, at least one.
+    fn members_at(&self, sites: &[Site], subject: &Subject) -> Result<Vec<NodeId>, StepError>;
+
+    /// Whether some of the evidence comes from a restricted member.
+    fn has_restricted_author(&self, subject: &Subject) -> bool;
+
     /// Describes what an action would do.
     fn plan_action(&self, order: ActionOrder) -> Result<String, StepError>;
 
     /// Returns the id of the action. An order with the same key gives the same action.
     fn request_action(&self, order: ActionOrder) -> Result<String, StepError>;
 
-    /// Asks for the action with this key to be reverted, or withdrawn if it has not been applied.
-    fn revert_action(&self, key: &str) -> Result<(), StepError>;
+    /// Asks for these actions to be reverted, or withdrawn if they have not been applied.
+    fn revert_action(&self, ids: &str) -> Result<(), StepError>;
 }
 
 #[derive(Clone, Debug, Default)]

@@ -17,7 +17,7 @@ policy:
 #[test]
 fn the_short_form_means_the_same_with_any_indentation() {
     let structured = Workflow::structured(SHORT).unwrap();
-    expect![[r#"[{"id":"notify","notify":{"to":"slack:#shop"},"on_failure":"continue","retries":12,"timeout":"15s"},{"escalate_after":"20m","id":"notify_2","notify":{"to":"pagerduty:shop-service"},"on_failure":"continue","retries":12,"timeout":"15s"}]"#]].assert_eq(&structured["policy"]["workflow"].to_string());
+    expect![[r#"[{"id":"notify","notify":{"to":"slack:#shop"},"on_failure":"continue","timeout":"15s"},{"escalate_after":"20m","id":"notify_2","notify":{"to":"pagerduty:shop-service"},"on_failure":"continue","timeout":"15s"}]"#]].assert_eq(&structured["policy"]["workflow"].to_string());
     assert!(matches!(Workflow::parse(SHORT).unwrap().trigger, Trigger::Thresholds));
 
     let with_tabs = SHORT.replace("  ", "\t");

@@ -14,7 +14,11 @@ fn ticket(settings: &str) -> String {
 
 #[test]
 fn a_broken_receiver_or_template_keeps_nobody_else_from_being_paged() {
-    for step in ["notify: [down, pager]", "notify: [nobody, pager]", "notify: {to: pager, title: '{{ title - 1 }}'}"] {
+    for step in [
+        "{notify: [down, pager], retries: 12}",
+        "notify: [nobody, pager]",
+        "notify: {to: pager, title: '{{ title - 1 }}'}",
+    ] {
         let mut world = World::alone(&[step]);
         assert_eq!(world.finish(), Ending::Partial, "{step}");
         assert_eq!(world.effects(), [PAGED], "{step}");

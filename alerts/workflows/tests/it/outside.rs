@@ -1,17 +1,21 @@
 //! What the simulated members talk to: three trackers, receivers and an executor.
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
+use std::time::Duration;
 
 use serde_json::{Value, json};
-use vigil_model::IncidentId;
+use vigil_model::{IncidentId, NodeId};
 use vigil_query::Query;
 use vigil_respond::channel::Request;
-use vigil_respond::{Notice, Outcome};
-use vigil_workflows::steps::{ActionOrder, NoResponse, Response, Rows, Services, StepError};
+use vigil_respond::{Labels, Notice, Outcome};
+use vigil_workflows::Subject;
+use vigil_workflows::steps::{ActionOrder, NoResponse, Response, Rows, Services, Site, StepError};
 
 /// Milliseconds after which a search finds a new ticket.
 const SEARCH_LAG: i64 = 8_000;
+/// Milliseconds for which the receiver `down` is.
+const DOWN_FOR: i64 = 900_000;
 
 /// What goes wrong with a `POST`.
 #[derive(Clone, Copy, Debug)]
@@ -35,8 +39,8 @@ pub(crate) struct Outside {
     /// A line for everything that had an effect.
     pub(crate) effects: RefCell<Vec<String>>,
     hung_at: Cell<Option<i64>>,
-    /// The target of each action, by its key.
-    targets: RefCell<BTreeMap<String, String>>,
+    /// Further milliseconds after which a search finds a new ticket.
+    pub(crate) extra_lag: i64,
     /// The time, URL and body of what was posted.
     posted: RefCell<Vec<(i64, String, Value)>>,
 }
@@ -53,7 +57,7 @@ impl Outside {
     fn get(&self, url: &str) -> Value {
         let (path, query) = url.split_once('?').unwrap_or((url, ""));
         let posted = self.posted.borrow();
-        let visible = posted.iter().filter(|(at, ..)| at + SEARCH_LAG <= self.clock.get());
+        let visible = posted.iter().filter(|(at, ..)| at + SEARCH_LAG + self.extra_lag <= self.clock.get());
         if path.ends_with("/search/jql") {
             let is_asked_for =
                 |issue: &&Value| issue["fields"]["labels"][0].as_str().is_some_and(|it| query.contains(it));
@@ -61,7 +65,15 @@ impl Outside {
         }
         if path.ends_with("/transitions") {
             let to = |id, name, status| json!({ "id": id, "name": name, "to": { "name": status, "statusCategory": { "key": "done" } } });
-            return json!({ "transitions": [to("21", "Reject", "Rejected"), to("31", "Finish", "Done")] });
+            let mut close = to("41", "Close", "Archived");
+            if query.contains("expand=transitions.fields") {
+                close["fields"]["resolution"] =
+                    json!({ "required": true, "allowedValues": [{ "name": "Duplicate" }, { "name": "Done" }] });
+            }
+            return json!({ "transitions": [to("21", "Reject", "Rejected"), to("31", "Finish", "Done"), close] });
+        }
+        if path.ends_with("/serverInfo") {
+            return json!({ "baseUrl": "https://acme.example" });
         }
         let items: Value = visible.filter(|(_, to, _)| to == path).map(|(.., item)| item.clone()).collect();
         if path.ends_with("/comment") { json!({ "comments": items }) } else { items }
@@ -103,20 +115,32 @@ impl Services for Outside {
         }
     }
 
-    fn notify(&self, channel: &str, notice: Notice, _: Option<&str>) -> Outcome {
+    fn notify(&self, channel: &str, notice: Notice, _: Option<&str>) -> (Option<String>, Outcome) {
         // It hangs, and leaves no time for the rest of the attempt.
-        if channel == "down" {
+        if channel == "down" && self.clock.get() < DOWN_FOR {
             self.hung_at.set(Some(self.clock.get()));
         }
         if self.hung_at.get() == Some(self.clock.get()) {
-            return Outcome::Failed(None, "timeout".to_owned());
+            return (Some(channel.to_owned()), Outcome::Failed(None, "timeout".to_owned()));
         }
         self.note(format!("{} to {}: {}", notice.status, notice.address.as_deref().unwrap_or(channel), notice.title));
-        Outcome::Delivered(String::new())
+        (Some(channel.to_owned()), Outcome::Delivered(String::new()))
     }
 
     fn refer(&self, _: IncidentId, _: &str) -> Result<(), StepError> {
         Err(StepError::refused("there are no policies here"))
+    }
+
+    fn has_restricted_author(&self, _: &Subject) -> bool {
+        false
+    }
+
+    fn members_at(&self, _: &[Site], _: &Subject) -> Result<Vec<NodeId>, StepError> {
+        Err(StepError::refused("there are no sites here"))
+    }
+
+    fn start_drill(&self, _: String, _: Labels, _: Duration) -> Result<IncidentId, StepError> {
+        Err(StepError::refused("there are no routes here"))
     }
 
     fn query(&self, _: Query, _: usize) -> Result<Rows, StepError> {
@@ -135,12 +159,12 @@ impl Services for Outside {
         if order.level > vigil_actions::Level::Simulate {
             self.note(format!("{} {}", order.verb, order.target));
         }
-        self.targets.borrow_mut().insert(order.key, order.target.clone());
+
         Ok(order.target)
     }
 
-    fn revert_action(&self, key: &str) -> Result<(), StepError> {
-        self.note(format!("revert {}", self.targets.borrow()[key]));
+    fn revert_action(&self, ids: &str) -> Result<(), StepError> {
+        self.note(format!("revert {ids}"));
         Ok(())
     }
 }

@@ -57,6 +57,8 @@ pub(crate) struct World {
     pub(crate) incident: Sighting,
     /// So many times, a member crashes between the effect of an attempt and its report.
     pub(crate) crashes: u64,
+    /// When the actions end.
+    pub(crate) lapse: Option<Timestamp>,
     pub(crate) log: Vec<(NodeId, RunRecord)>,
 }
 
@@ -91,6 +93,7 @@ impl World {
             routing: routing(),
             incident: Sighting { id, names: vec![id], subject, changed: Some(START), ..Sighting::default() },
             crashes: 0,
+            lapse: None,
             log: Vec::new(),
         };
         for number in 0..members {
@@ -215,6 +218,7 @@ impl World {
         let is_detected = self.outside.clock.get() >= self.nodes[index].detects_at;
         // The target of an action is also its id and its state.
         let done = |id: &str| Report::done("done").with_output(serde_json::json!({ Report::ACTION: id, "state": id }));
+        let lapse = self.lapse;
         let own_catalog = self.nodes[index].catalog.clone();
         let situation = Situation {
             now: self.now().plus_millis(self.nodes[index].skew),
@@ -225,6 +229,7 @@ impl World {
             crossed: &BTreeSet::new(),
             action_result: &|id, phase| (id != "unapproved" || phase == Phase::Revert).then(|| done(id)),
             action_node: &|_| Some("0".to_owned()),
+            action_lapse: &|_| lapse,
         };
         let node = &mut self.nodes[index];
         for effect in node.engine.decide(&mut node.runs, &situation) {
@@ -237,7 +242,11 @@ impl World {
 
     fn perform(&mut self, index: usize, job: Job) {
         let clock = self.outside.clock.get();
+        let blocks = self.outside.count("block");
         let report = Attempt { job: &job, routing: &self.routing, services: &self.outside }.perform();
+        if self.outside.count("block") > blocks {
+            self.lapse = None;
+        }
         if self.crashes > 0 && self.random(2) == 0 {
             self.crashes -= 1;
             let down_until = clock + self.random(90_000) as i64;

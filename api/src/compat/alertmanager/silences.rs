@@ -157,7 +157,9 @@ async fn replace(
         "" => None,
         id => Some(known(alerts, id).await?),
     };
-    let made = alerts.silence(wanted.order(by.clone(), now)?).await?;
+    // This API has no such field, and an edit must not lose it.
+    let run_workflows = old.as_ref().is_some_and(|old| old.run_workflows);
+    let made = alerts.silence(SilenceOrder { run_workflows, ..wanted.order(by.clone(), now)? }).await?;
     if let Some(old) = old.filter(|old| old.id != made.id && old.state != SilenceState::Expired) {
         alerts.expire(old.id, by).await?;
     }
@@ -185,7 +187,7 @@ impl PostedSilence {
             return Err(bad_alert_request("bad_time", "the end of the silence is in the past"));
         }
         let tests = self.matchers.iter().map(Matcher::text).collect();
-        SilenceOrder { tests, from, until, by, comment: self.comment }.check()
+        SilenceOrder { tests, from, until, by, comment: self.comment, run_workflows: false }.check()
     }
 }
 

@@ -97,7 +97,7 @@ async fn send(State(app): State<Arc<App>>, request: Request) -> Result<Response,
     Ok(reply::json(StatusCode::OK, &Deliveries { deliveries: act.end(&app, sent).await? }))
 }
 
-fn labels(mut params: Params, known: &'static [&'static str]) -> Result<BTreeMap<String, String>, Failure> {
+pub(crate) fn labels(mut params: Params, known: &'static [&'static str]) -> Result<BTreeMap<String, String>, Failure> {
     let labels = params.take_all("label").iter().map(|text| label(text)).collect::<Result<_, _>>()?;
     params.finish(known)?;
     Ok(labels)

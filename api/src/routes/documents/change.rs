@@ -199,13 +199,16 @@ async fn save(
 /// `POST /v1/documents/{kind}`
 async fn import(State(app): State<Arc<App>>, Path(kind): Path<String>, request: Request) -> Result<Response, Failure> {
     let (change, request) = Change::begin(app, request, &kind, "document.import").await?;
-    let DocumentImportRequest { text, activate } =
+    let DocumentImportRequest { text, activate, mut bases } =
         json_body::read_within(&change.app, request, RULES_REQUEST_BYTES_MAX).await?;
     let turns = change.app.fairness.checks.clone();
     let work = async move {
         let (entries, text) = run_blocking(move || (Entry::read_all(&text), text)).await?;
         let entries = entries.map_err(|problem| change.unreadable(&text, &problem))?;
-        let edits = entries.into_iter().map(|Entry { id, content }| DocumentEdit { id, content, base: None }).collect();
+        let edits = entries
+            .into_iter()
+            .map(|Entry { id, content }| DocumentEdit { base: bases.remove(&id), id, content })
+            .collect();
         change.save(edits, activate).await
     };
     turns.run(work).await?

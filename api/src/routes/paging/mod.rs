@@ -1,6 +1,7 @@
 //! Contacts, the state of routing and the report of pages below `/v1/oncall`, and the drafts of postmortems.
 
 mod contacts;
+mod drills;
 mod postmortem;
 
 use std::sync::Arc;
@@ -25,6 +26,7 @@ use crate::schemas::json_text;
 
 pub(super) fn routes(api: &mut Routes) {
     contacts::routes(api);
+    drills::routes(api);
     postmortem::routes(api);
     api.get("/v1/oncall/routing", Need::Operate, routing, |op| {
         op.id("routingStatus");

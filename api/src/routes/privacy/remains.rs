@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use vigil_accounts::Person;
-use vigil_backend::{Access, Found};
+use vigil_backend::{Access, ActionFilter, ActionState, Found};
 use vigil_model::{Class, EventId};
 use vigil_query::{FieldTest, Filter, PermittedQuery, Pipe, Query};
 
@@ -59,6 +59,7 @@ pub(super) async fn find(
             vec![fixed(UNSEARCHED, "copies in documents, assets, findings and the audit log, which were not sought")]
         }
     };
+    mentions.extend(search.and_then(|search| actions_in_force(app, search, by)));
     if found.series.is_some() {
         mentions.push(fixed(DERIVED_SERIES, "the series and alerts that rules have derived from the erased series"));
     }
@@ -74,6 +75,27 @@ pub(super) async fn find(
     }
     warnings.push(OUT_OF_REACH.to_owned());
     (warnings, summaries)
+}
+
+/// An erasure takes the records of an action, but changes no host.
+fn actions_in_force(app: &App, search: &Search, by: &Access) -> Option<Mention> {
+    if by.is_limited() || search.queries.iter().all(|query| query.class() != Class::Audit) {
+        return None;
+    }
+    let filter = ActionFilter { states: vec![ActionState::Active], incidents: Vec::new(), limit: usize::MAX };
+    let mut actions = app.backend.actions()?.actions(&filter).actions;
+    actions.retain(|action| {
+        action.summary.to_lowercase().split(' ').any(|word| search.texts.iter().any(|text| text == word))
+    });
+    let named: Vec<String> = actions.iter().map(|action| format!("{:.8} on {}", action.id, action.node)).collect();
+    (!named.is_empty()).then(|| Mention {
+        warning: format!(
+            "these actions on {SUBJECT} stay in force, and once their records are erased only `vigil-executor revert` \
+             on the host ends them early: {}",
+            first_of(&named)
+        ),
+        summary: format!("actions on {SUBJECT} that were in force, and their executors' journals: {}", named.len()),
+    })
 }
 
 async fn of_values(app: &App, search: &Search, taken: Taken<'_>) -> Vec<Mention> {

@@ -82,7 +82,7 @@ async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response,
         let mut schedules = Vec::new();
         for document in documents {
             schedules.push(match Schedule::from_json(&document.content) {
-                Ok(schedule) => status(document.status, &schedule, &at, now)?,
+                Ok(schedule) => status(&app, document.status, &schedule, &at, now)?,
                 Err(error) => ScheduleStatus {
                     name: document.status.id.clone(),
                     id: document.status.id,
@@ -104,7 +104,7 @@ async fn show(State(app): State<Arc<App>>, Path(id): Path<String>, request: Requ
     let document = service.get(collection, id).await?;
     run_blocking(move || {
         let schedule = schedule_of(&document)?;
-        Ok(reply::json(StatusCode::OK, &status(document.status, &schedule, &at, now(&app))?))
+        Ok(reply::json(StatusCode::OK, &status(&app, document.status, &schedule, &at, now(&app))?))
     })
     .await?
 }
@@ -131,7 +131,15 @@ fn requested_time(request: &Request) -> Result<String, Failure> {
     Ok(at.unwrap_or_else(|| "now".to_owned()))
 }
 
-fn status(document: DocumentStatus, schedule: &Schedule, at: &str, now: Timestamp) -> Result<ScheduleStatus, Failure> {
+fn status(
+    app: &App,
+    document: DocumentStatus,
+    schedule: &Schedule,
+    at: &str,
+    now: Timestamp,
+) -> Result<ScheduleStatus, Failure> {
     let at = schedule.local().parse_near(at, now).map_err(|error| invalid("bad_time", error))?;
-    Ok(ScheduleStatus { conflicts: document.conflicts, ..ScheduleStatus::of(&document.id, schedule, at) })
+    let mut status = ScheduleStatus { conflicts: document.conflicts, ..ScheduleStatus::of(&document.id, schedule, at) };
+    status.check_people(schedule, at, |name| app.backend.paging()?.why_unreachable(name));
+    Ok(status)
 }

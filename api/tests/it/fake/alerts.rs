@@ -111,6 +111,7 @@ impl Alerts {
         }
         let mut silences = self.silences.lock().expect("no test panics with the lock");
         let silence = SilenceStatus {
+            run_workflows: order.run_workflows,
             warning: None,
             id: format!("{}silence", ["a", "b", "c"][silences.len()]),
             state: "active".into(),
@@ -219,7 +220,7 @@ impl AlertBackend for Alerts {
         _: BTreeMap<String, String>,
         _: Option<String>,
     ) -> Boxed<'static, Result<Vec<DeliveryStatus>, ClusterFailure>> {
-        ready(Ok(vec![DeliveryStatus { channel: "oncall".to_owned(), error: None }]))
+        ready(Ok(vec![DeliveryStatus { channel: "oncall".to_owned(), ..DeliveryStatus::default() }]))
     }
 
     fn callback(&self, _: CallbackRequest) -> Boxed<'static, Result<CallbackResponse, ClusterFailure>> {

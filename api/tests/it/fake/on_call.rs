@@ -1,10 +1,12 @@
 //! The fake's escalation, paging and reports, which have nothing to show.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
+use std::time::Duration;
 
 use vigil_accounts::PersonId;
 use vigil_backend::{
-    Boxed, ClusterFailure, ContactList, ContactMethod, Contacts, DeliveryStatus, DryRun, DryRunRequest,
+    Boxed, ClusterFailure, ContactList, ContactMethod, Contacts, DeliveryStatus, DrillStatus, DryRun, DryRunRequest,
     EscalationBackend, FailureKind, LinkedIncidents, PageReport, PagingBackend, PolicyPreview, PolicyPreviewRequest,
     Report, ReportBackend, RoutingStatus, RunFilter, RunList, RunOrder, TimelineEntryStatus, WorkflowBackend,
     WorkflowList, WorkflowRun, fail,
@@ -60,6 +62,18 @@ impl WorkflowBackend for NoOnCall {
 }
 
 impl PagingBackend for NoOnCall {
+    fn why_unreachable(&self, _: &str) -> Option<String> {
+        None
+    }
+
+    fn start_drill(&self, _: BTreeMap<String, String>, _: Option<Duration>) -> Answer<DrillStatus> {
+        refuse()
+    }
+
+    fn drill(&self, _: String) -> Answer<DrillStatus> {
+        refuse()
+    }
+
     fn routing(&self) -> Answer<RoutingStatus> {
         refuse()
     }

@@ -69,6 +69,7 @@ pub(crate) fn report_deliveries(context: &Context, bytes: &[u8]) -> Result<Exit,
         let mut table = Table::new(["CHANNEL", "RESULT"]);
         for delivery in &deliveries {
             let result = match &delivery.error {
+                None if delivery.unconfirmed => Cell::text("accepted; see whether it has arrived").paint(Paint::Yellow),
                 None => Cell::text("delivered").paint(Paint::Green),
                 Some(why) => Cell::text(&format!("failed: {why}")).paint(Paint::Red),
             };

@@ -5,7 +5,7 @@ use vigil_client::Client;
 use vigil_oncall::limits::GAP_DAYS;
 
 use super::Finding;
-use crate::commands::oncall::{local_time, schedule_problem};
+use crate::commands::oncall::{local_time, schedule_problem, uncovered};
 
 const NAME: &str = "schedules";
 
@@ -15,7 +15,8 @@ pub(super) fn check(client: &Client) -> Vec<Finding> {
         Ok(list) => list.schedules,
         Err(failure) => return vec![Finding::skipped(NAME, failure.message)],
     };
-    let mut findings: Vec<Finding> = schedules.iter().flat_map(|it| [unsound(it), gap(it)]).flatten().collect();
+    let mut findings: Vec<Finding> =
+        schedules.iter().flat_map(|it| [unsound(it), gap(it), unreachable(it)]).flatten().collect();
     if findings.is_empty() && !schedules.is_empty() {
         findings.push(Finding::ok(NAME, format!("no unexpected gap in the next {GAP_DAYS} days")));
     }
@@ -24,6 +25,10 @@ pub(super) fn check(client: &Client) -> Vec<Finding> {
 
 fn unsound(status: &ScheduleStatus) -> Option<Finding> {
     Some(Finding::warning(NAME, schedule_problem(status)?, format!("vigil oncall schedules edit {}", status.id)))
+}
+
+fn unreachable(status: &ScheduleStatus) -> Option<Finding> {
+    Some(Finding::warning(NAME, uncovered(status)?, "give these people an account and a contact method"))
 }
 
 fn gap(ScheduleStatus { id, zone, gap, expect_gaps, .. }: &ScheduleStatus) -> Option<Finding> {

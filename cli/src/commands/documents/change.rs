@@ -65,7 +65,7 @@ impl Collection<'_> {
     }
 
     pub(super) fn import(&self, file: &Path, activate: bool) -> Result<Exit, Failure> {
-        let request = DocumentImportRequest { text: read(file)?, activate };
+        let request = DocumentImportRequest { text: read(file)?, activate, ..DocumentImportRequest::default() };
         let client = self.context.client()?;
         let before: DocumentList = client.fetch_json(&self.path(), &[])?;
         let response = client.post_json(&self.path(), &[], &request)?;

@@ -89,7 +89,7 @@ pub(super) fn who(context: &Context, WhoArgs { source, at }: WhoArgs) -> Result<
     } else {
         print_statuses(context, &statuses)?;
     }
-    print_warnings(&statuses.iter().filter_map(problem).collect::<Vec<_>>());
+    print_warnings(&statuses.iter().flat_map(|it| [problem(it), uncovered(it)]).flatten().collect::<Vec<_>>());
     Ok(if statuses.iter().any(|status| status.error.is_some()) { Exit::Partial } else { Exit::Ok })
 }
 
@@ -101,6 +101,12 @@ pub(in crate::commands) fn problem(status: &ScheduleStatus) -> Option<String> {
         None if conflicts.is_empty() => None,
         None => Some(format!("`{id}` has a conflict in {}; the newest edit counts", conflicts.join(", "))),
     }
+}
+
+/// Returns why a page would not arrive although somebody is on call.
+pub(in crate::commands) fn uncovered(status: &ScheduleStatus) -> Option<String> {
+    let ScheduleStatus { id, unreachable, .. } = status;
+    (!unreachable.is_empty()).then(|| format!("`{id}` is not covered: {}", unreachable.join("; ")))
 }
 
 pub(super) fn print_statuses(context: &Context, statuses: &[ScheduleStatus]) -> Result<(), Failure> {

@@ -2,6 +2,7 @@
 
 mod check;
 mod contacts;
+mod drill;
 mod feed;
 mod import;
 mod inspect;
@@ -13,7 +14,7 @@ use clap::{Args, Subcommand};
 use vigil_client::{Exit, Failure, segment};
 use vigil_model::zone::Zone;
 
-pub(super) use self::inspect::problem as schedule_problem;
+pub(super) use self::inspect::{problem as schedule_problem, uncovered};
 use super::documents::{Collection, DocumentCommand};
 use crate::Context;
 use crate::args::template;
@@ -63,6 +64,8 @@ enum OncallCommand {
     Report(report::ReportArgs),
     /// Show who an escalation policy pages, and when
     Preview(preview::PreviewArgs),
+    /// Page people with a marked test incident, and report who was reached
+    Drill(drill::DrillArgs),
     /// Edit and activate escalation policies
     #[command(subcommand)]
     Policies(DocumentCommand),
@@ -84,6 +87,7 @@ pub(crate) fn run(context: &Context, args: OncallArgs) -> Result<Exit, Failure> 
         OncallCommand::Contacts(args) => contacts::run(context, args),
         OncallCommand::Check => check::run(context),
         OncallCommand::Report(args) => report::run(context, args),
+        OncallCommand::Drill(args) => drill::run(context, args),
         OncallCommand::Preview(args) => preview::run(context, args),
         OncallCommand::Policies(command) => Collection::new(context, "policies").run(command),
         OncallCommand::Schedules(command) => Collection::new(context, "schedules").run(command),

@@ -1,5 +1,7 @@
 //! Makes the planned changes. Documents are saved before those that name them, and withdrawn after them.
 
+use std::collections::BTreeMap;
+
 use serde_json::json;
 use vigil_backend::{DocumentImportRequest, DocumentSaveRequest, DocumentsSaved, RulesSwitch};
 use vigil_client::{Client, Failure, read_json};
@@ -59,24 +61,43 @@ fn save(client: &Client, plan: &Plan, change: &Change) -> Result<(), Failure> {
 
 /// Saves and switches rules together: they may name each other, and detection compiles all of them after each request.
 fn save_rules(client: &Client, plan: &Plan) -> Result<(), Failure> {
-    // An import names no base version.
+    // For the switches, and for nodes whose imports take no base versions.
     validate::require_unedited(client, plan)?;
     let mut files: Vec<(&str, &Wanted)> = plan.saves().collect();
     files.sort_by_key(|(_, file)| !names_other_rules(&file.text));
+    let mut bases: BTreeMap<_, _> = plan.changes.iter().map(|change| (change.id.clone(), change.base())).collect();
     // Enabled and disabled rules may name each other too, so all are stored before some are activated.
     if files.iter().any(|(_, file)| file.is_disabled) {
-        client.post_json(&route(plan.kind), &[], &DocumentImportRequest { text: bundle(&files), activate: false })?;
+        let stored = import(
+            client,
+            plan,
+            DocumentImportRequest { text: bundle(&files), activate: false, bases: bases.clone() },
+        )?;
+        bases.extend(
+            stored.saved.into_iter().filter(|saved| saved.changed).map(|saved| (saved.id, vec![saved.version])),
+        );
     }
     files.retain(|(_, file)| !file.is_disabled);
     if !files.is_empty() {
-        let request = DocumentImportRequest { text: bundle(&files), activate: true };
-        print_warnings(plan, &read_json(&client.post_json(&route(plan.kind), &[], &request)?)?);
+        let request = DocumentImportRequest { text: bundle(&files), activate: true, bases };
+        print_warnings(plan, &import(client, plan, request)?);
     }
     let disable: Vec<String> = plan.changes.iter().filter(|it| it.withdraws()).map(|it| it.id.clone()).collect();
     if !disable.is_empty() {
         client.post_json("/v1/switch/rules", &[], &RulesSwitch { enable: Vec::new(), disable })?;
     }
     Ok(())
+}
+
+fn import(client: &Client, plan: &Plan, mut request: DocumentImportRequest) -> Result<DocumentsSaved, Failure> {
+    match client.post_json(&route(plan.kind), &[], &request) {
+        // The node is of `375b0c6`.
+        Err(failure) if failure.message.contains("unknown field `bases`") => {
+            request.bases.clear();
+            read_json(&client.post_json(&route(plan.kind), &[], &request)?)
+        }
+        response => read_json(&response?),
+    }
 }
 
 fn bundle(files: &[(&str, &Wanted)]) -> String {

@@ -161,10 +161,10 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let search = SearchService::new(queries.clone(), parts.live);
 
     let alert_state = alerts.state();
-    let actions = Actions::new(foundation, alerts.state());
     let metric_rules = MetricRules::new(foundation, rules.clone(), series.clone(), queries.clone(), alerts.state());
     let status_store = status_pages::Store::new(document_log.clone(), access.accounts.clone());
     let incident_service = Arc::new(alerts.incident_service(status_store.clone(), parts.retention.clone()));
+    let actions = Actions::new(foundation, incident_service.clone());
     crate::alerts::briefing::serve(foundation, access.accounts.clone(), incident_service.clone());
     let feeds = Feeds::new(foundation, queries.clone(), incident_service.clone(), parts.cipher.clone())?;
     let forwarding = Forwarding::new(foundation, feeds.clone());
@@ -180,6 +180,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     });
     let mut runners = routing::runners(&alert_state);
     runners.push((&kinds::rules::KIND, rule_runner));
+    let fleet_ledger = fleet::Ledger::new(document_log.clone(), foundation.admin.clone());
     let dependencies = workflows::Dependencies {
         documents: erasable.clone(),
         incidents: incident_service.clone(),
@@ -189,6 +190,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         metric_rules: metric_rules.clone(),
         reports: reports.clone(),
         actions: Arc::new(actions.clone()),
+        fleet: Box::new(move || fleet_ledger.fleet()),
     };
     let workflows = Workflows::new(foundation, dependencies);
     runners.push((&kinds::workflows::KIND, Arc::new(workflows.clone())));

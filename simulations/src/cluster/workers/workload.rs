@@ -74,7 +74,8 @@ impl Cluster<'_> {
         let Some(workers) = self.combined.workers.get_mut(&site) else { return };
         trace_line!(self, "{} silences {host}", self.sites[site].name);
         let test = format!("host=\"{host}\"").parse().expect("a valid test");
-        let silence = Silence { tests: vec![test], from: now, until: now.plus_millis(SILENCE_MS) };
+        let silence =
+            Silence { tests: vec![test], from: now, until: now.plus_millis(SILENCE_MS), runs_workflows: false };
         // The checks take the host from the note.
         let action = workers.alerting.notifier.act("ana", host, ActionKind::Silence(silence), now);
         workers.alerting.append(&action);

@@ -36,6 +36,8 @@ pub(super) fn incidents(api: &mut Checker, site: &Site) {
     api.get("/v1/report");
     api.refused("POST /v1/report?receiver=nobody", NO_BODY, 404);
     api.get("/v1/oncall/routing");
+    let drill = api.call("POST /v1/oncall/drills", NO_BODY);
+    api.get(&format!("/v1/oncall/drills/{}", text(&drill["incident"])));
     api.get("/v1/risks");
     api.call("POST /v1/oncall/preview", json!({"text": "steps: [{person: ana}]\nlast_resort: {receiver: ops}"}));
     let silence = api.call("POST /v1/silences", json!({"tests": ["host=a"], "until": "now+1h", "comment": "new disk"}));

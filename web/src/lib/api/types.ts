@@ -1010,6 +1010,8 @@ export type DeliveryStatus = {
   channel: string;
   /** Why delivery failed; null on success. */
   error: string | null;
+  /** The provider has accepted the message, but has not said that it was delivered. */
+  unconfirmed?: boolean;
 };
 
 /** A destination that an incident would be routed to. */
@@ -1087,6 +1089,8 @@ export type DocumentDiff = {
 export type DocumentImportRequest = {
   /** Put the new versions in force. */
   activate?: boolean;
+  /** By id, the versions that the editor has read. If a document has others by now, nothing is saved. */
+  bases?: Record<string, string[]>;
   /** An exported file: YAML documents with an `id` and a `content`. */
   text?: string;
 };
@@ -1211,6 +1215,26 @@ export type DocumentVersions = {
 export type DocumentsSaved = {
   /** The documents, in request order. */
   saved: DocumentSaved[];
+};
+
+/** A channel, a person or a step that a drill has involved. */
+export type DrillContact = {
+  name: string;
+  /** `not reached`, `accepted`, `delivered` or `acknowledged`. */
+  result: string;
+  /** Since the start of the drill. */
+  seconds: number;
+};
+
+/** What has become of a fire drill so far. */
+export type DrillStatus = {
+  contacts: DrillContact[];
+  /** The id of its incident. */
+  incident: string;
+  /** Whether something was sent, and nothing has failed. */
+  passed: boolean;
+  /** False once it is acknowledged, silenced or over. */
+  running: boolean;
 };
 
 /** What a workflow would do. */
@@ -3929,6 +3953,8 @@ export type ScheduleStatus = {
   next: ScheduleShift | null;
   /** Sorted; empty in a gap. */
   on_call: string[];
+  /** Why pages would not arrive, for the people of those shifts in which nobody can be paged. */
+  unreachable?: string[];
   zone: string;
 };
 
@@ -4162,6 +4188,8 @@ export type Silence = {
   /** Start time. */
   from: string;
   id: string;
+  /** Whether workflows still start for the silenced incidents, and so block attackers and open tickets. */
+  run_workflows?: boolean;
   state: SilenceState;
   /** It covers incidents that pass all of these label tests, each written as `host="web1"`, `!=`, `=~` or `!~`. */
   tests: string[];
@@ -4179,6 +4207,8 @@ export type SilenceRequest = {
   comment: string;
   /** Start time, RFC 3339 or `now+2h`. Defaults to now. */
   from?: string | null;
+  /** Whether workflows still start for the silenced incidents, and so block attackers and open tickets. */
+  run_workflows?: boolean;
   /** Label matchers, such as `host="web1"`, with `=`, `!=`, `=~` or `!~`; an incident must match all of them. */
   tests: string[];
   /** End time, as `now+2h` or a timestamp. */
@@ -4653,7 +4683,7 @@ export type TimelineEntryStatus = {
   at: string;
   /** The person, or the node if it acted automatically; empty for evidence. */
   by: string;
-  /** With `telling`: the last recorded failure of this attempt. */
+  /** With `telling`: the last recorded failure of this attempt. With `told`: that it has reached no one. */
   failed?: NotificationFailure;
   /** Up to 20 other incidents in the notification; absent if there are none. */
   grouped?: string[];
@@ -4667,6 +4697,8 @@ export type TimelineEntryStatus = {
   repeat?: number;
   /** The incident status that the notification reports. */
   status?: string;
+  /** With `told`: the provider has accepted it, but has not said that it was delivered. */
+  unconfirmed?: boolean;
   what: TimelineEvent;
 };
 

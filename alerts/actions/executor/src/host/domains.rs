@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
-use std::time::UNIX_EPOCH;
+use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context, Result, bail, ensure};
 use vigil_actions::RefusalKind;
@@ -18,6 +19,7 @@ const MARK: &str = "blocked by vigil";
 const ZONE_START: &str = "@ 60 SOA localhost. vigil.localhost. ";
 /// In a zone, `*.` and the zone's own name are added to a domain. One overlong name would invalidate the whole zone.
 const ZONE_DOMAIN_BYTES_MAX: usize = 200;
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) fn check_ready(list: &DomainList) -> Result<()> {
     command::check_trusted(&list.reload)?;
@@ -59,6 +61,12 @@ pub(super) fn perform(step: Step, list: &DomainList, changes: &[Change]) -> Resu
     let (_, text) = read(list)?;
     let present: BTreeSet<&str> = text.lines().collect();
     Ok(entries.iter().map(|lines| lines.iter().all(|line| present.contains(line.as_str()))).collect())
+}
+
+pub(super) fn resolves(domain: &str) -> bool {
+    let answer = command::tool_with(&["getent", "hosts", "--", domain], "", LOOKUP_TIMEOUT).unwrap_or_default();
+    let mut addresses = answer.lines().filter_map(|line| line.split_whitespace().next()?.parse::<IpAddr>().ok());
+    addresses.any(|address| !address.is_unspecified())
 }
 
 fn lines(format: DomainFormat, domain: &str) -> Vec<String> {

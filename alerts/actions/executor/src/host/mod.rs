@@ -170,6 +170,10 @@ impl Host for Linux {
         self.perform(Step::Verify, changes)
     }
 
+    fn resolves(&mut self, domain: &str) -> bool {
+        domains::resolves(domain)
+    }
+
     fn start(&mut self, id: &str, change: Change) {
         self.running.push((id.to_owned(), thread::spawn(move || run_once(&change))));
     }

@@ -93,7 +93,7 @@ fn without_a_majority_only_reversible_actions_are_automatic() {
     rig.request(A, "block 10.0.0.1", |_| {});
     rig.request(A, "kill 700", |_| {});
     for (has_majority, level) in [(true, Level::Automatic), (false, Level::Approve)] {
-        let step = rig.queue(A).next(Mode { is_stopped: false, knows_host: true, has_majority });
+        let step = rig.queue(A).next(Mode { is_stopped: false, knows_host: true, has_majority, retries_held: true });
         let Step::Plan(requests) = step else { panic!("{step:?}") };
         assert_eq!([requests[0].level, requests[1].level], [Level::Automatic, level]);
     }
@@ -198,7 +198,10 @@ fn a_denial_after_a_lost_reply_becomes_a_revert() {
     rig.run(0, &[A]);
     rig.decide(&id, Choice::Deny);
     assert_eq!(rig.state(&id), State::Queued);
-    assert_eq!(rig.queue(A).next(Mode { is_stopped: false, knows_host: false, has_majority: true }), Step::Idle);
+    assert_eq!(
+        rig.queue(A).next(Mode { is_stopped: false, knows_host: false, has_majority: true, retries_held: true }),
+        Step::Idle
+    );
     rig.run(0, &[A]);
     assert_eq!(rig.changes, ["isolate active", "isolate reverted"]);
 }

@@ -85,7 +85,12 @@ impl Rig {
     fn step(&mut self, me: NodeId) {
         self.write(self.journal.values().filter_map(|receipt| self.queue(me).listed(receipt)).collect());
         let mut records = Vec::new();
-        match self.queue(me).next(Mode { is_stopped: self.is_stopped, knows_host: true, has_majority: true }) {
+        match self.queue(me).next(Mode {
+            is_stopped: self.is_stopped,
+            knows_host: true,
+            has_majority: true,
+            retries_held: true,
+        }) {
             Step::Idle => {}
             Step::Record(new) => records = new,
             Step::Plan(requests) => {

@@ -66,23 +66,31 @@ fn with_port_toggled(url: &str) -> Option<String> {
 
 /// Reads a key press or a delivery report.
 fn progress(medium: Medium, thread: NoticeId, form: &Form) -> Option<Reply> {
-    let (noun, status, id) = match medium {
-        Medium::Sms => ("message", form.get("MessageStatus"), form.get("MessageSid")),
-        Medium::Voice => ("call", form.get("CallStatus"), form.get("CallSid")),
+    let (status, id) = match medium {
+        Medium::Sms => (form.get("MessageStatus"), form.get("MessageSid")),
+        Medium::Voice => (form.get("CallStatus"), form.get("CallSid")),
     };
-    let id = shown(id);
     if medium == Medium::Voice && form.get("Digits") == Some(ACKNOWLEDGE_KEY) {
         let author = Author::Phone(form.get("To")?.to_owned());
         return Some(Reply {
             subject: Subject::Thread(thread),
             intent: Intent::Acknowledge,
             author,
-            note: format!("by key press in call {id}"),
+            note: format!("by key press in call {}", shown(id)),
             made_at: None,
         });
     }
-    let status = status.filter(|status| FAILURES.contains(status))?;
-    let error = form.get("ErrorCode").map_or_else(String::new, |code| format!(", error {}", shown(Some(code))));
+    report(medium, id, status?, form.get("ErrorCode"))
+}
+
+/// Returns `None` unless the status says that a message or call has reached no one.
+pub(super) fn report(medium: Medium, id: Option<&str>, status: &str, code: Option<&str>) -> Option<Reply> {
+    if !FAILURES.contains(&status) {
+        return None;
+    }
+    let noun = if medium == Medium::Sms { "message" } else { "call" };
+    let id = shown(id);
+    let error = code.map_or_else(String::new, |code| format!(", error {}", shown(Some(code))));
     let note = format!("{noun} {id} reached no one ({status}{error})");
     let intent =
         if matches!(status, "failed" | "undelivered") { Intent::ReportFailure } else { Intent::ReportNoAnswer };

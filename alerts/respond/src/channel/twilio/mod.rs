@@ -6,7 +6,7 @@ use data_encoding::BASE64;
 use vigil_net::Secret;
 
 use super::answer::Answer;
-use super::callback::{Callback, ReplyCode, Service, Verified};
+use super::callback::{Callback, Receipt, ReplyCode, Service, Verified};
 use super::delivery::{Delivery, Request};
 use super::facts::host;
 use super::recipient::AddressForm;
@@ -44,6 +44,8 @@ const SUMMARY_MAX: usize = 300;
 const SPEECH_MAX: usize = 400;
 /// The key that acknowledges during a call.
 const ACKNOWLEDGE_KEY: &str = "1";
+/// The states of a message or call that has reached a phone. `sent` means only that a carrier has it.
+const SUCCESSES: [&str; 4] = ["delivered", "read", "in-progress", "completed"];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Medium {
@@ -67,6 +69,10 @@ fn is_number(text: &str) -> bool {
     (5..=15).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 
+fn is_sid(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+}
+
 /// Hides the phone numbers in an error, whose record cannot be erased. Status and error codes have fewer digits.
 fn without_numbers(text: &str) -> String {
     const CODE_DIGITS_MAX: usize = 6;
@@ -86,7 +92,7 @@ fn make(medium: Medium, settings: &mut Settings<'_, '_>) -> Option<Box<dyn Chann
         url.ok_or("expected an address such as https://vigil.example.com/v1/callbacks/twilio")
     });
     let (at, account) = account?;
-    if account.is_empty() || !account.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-') {
+    if !is_sid(account) {
         settings.options.fault(at, "`account` is the account's SID, which has only letters, digits and `-`");
         return None;
     }
@@ -95,18 +101,31 @@ fn make(medium: Medium, settings: &mut Settings<'_, '_>) -> Option<Box<dyn Chann
 
 impl Channel for Twilio {
     fn send(&self, outgoing: &Outgoing<'_>) -> Delivery {
-        let (resource, content) = match self.medium {
-            Medium::Sms => ("Messages", ("Body", self.message(outgoing))),
-            Medium::Voice => ("Calls", ("Twiml", self.call(outgoing))),
+        let content = match self.medium {
+            Medium::Sms => ("Body", self.message(outgoing)),
+            Medium::Voice => ("Twiml", self.call(outgoing)),
         };
         let mut fields = vec![("To", outgoing.recipient().to_owned()), ("From", self.from.clone()), content];
         // Never derived from `alerts.url`: Twilio refuses a message whose status address is not public.
         if let Some(callback) = &self.callback {
             fields.push(("StatusCallback", format!("{callback}?thread={}", outgoing.notice.thread)));
         }
-        let login = BASE64.encode(format!("{}:{}", self.account, self.token.reveal()).as_bytes());
-        let request = Request::form(format!("{}/Accounts/{}/{resource}.json", self.api, self.account), &fields);
-        Delivery::Http(request.with("authorization", format!("Basic {login}")))
+        Delivery::Http(self.signed_in(Request::form(format!("{}.json", self.resource()), &fields)))
+    }
+
+    fn inquiry(&self, handle: &str) -> Option<Request> {
+        let url = format!("{}/{handle}.json", self.resource());
+        is_sid(handle).then(|| self.signed_in(Request { method: "GET", url, headers: Vec::new(), body: Vec::new() }))
+    }
+
+    fn receipt(&self, answer: &Answer<'_>) -> Option<Receipt> {
+        let resource = answer.json();
+        let status = resource["status"].as_str()?;
+        if SUCCESSES.contains(&status) {
+            return Some(Receipt::Delivered);
+        }
+        let code = resource["error_code"].as_u64().map(|code| code.to_string());
+        callback::report(self.medium, resource["sid"].as_str(), status, code.as_deref()).map(Receipt::Lost)
     }
 
     fn outcome(&self, answer: &Answer<'_>) -> Outcome {
@@ -127,6 +146,16 @@ impl Channel for Twilio {
 }
 
 impl Twilio {
+    fn resource(&self) -> String {
+        let name = if self.medium == Medium::Sms { "Messages" } else { "Calls" };
+        format!("{}/Accounts/{}/{name}", self.api, self.account)
+    }
+
+    fn signed_in(&self, request: Request) -> Request {
+        let login = BASE64.encode(format!("{}:{}", self.account, self.token.reveal()).as_bytes());
+        request.with("authorization", format!("Basic {login}"))
+    }
+
     fn callback_url(&self, base_url: Option<&str>) -> Option<String> {
         self.callback.clone().or_else(|| Some(format!("{}/v1/callbacks/twilio", base_url?)))
     }

@@ -30,7 +30,7 @@ struct Paths {
 impl Paths {
     fn ticket(&self, response: &Value) -> Ticket {
         let text = |path| at_path(response, path).map(text_of).unwrap_or_default();
-        Ticket { id: text(&self.id), url: text(&self.url) }
+        Ticket { ignored: Vec::new(), id: text(&self.id), url: text(&self.url) }
     }
 }
 

@@ -25,8 +25,8 @@ const TITLE_CHARACTERS_MAX: usize = 250;
 const TEXT_CHARACTERS_MAX: usize = 30_000;
 /// Milliseconds that a server may need to finish a request which we have given up on.
 const SETTLE_MS: i64 = 15_000;
-/// Jira's search also lags behind its writes.
-const JIRA_SETTLE_MS: i64 = 30_000;
+/// Jira's search also lags behind its writes, in its cloud by minutes.
+const JIRA_SETTLE_MS: i64 = 300_000;
 /// In the output of an update: whether only its comment is left to do.
 const IS_EDITED: &str = "edited";
 const USUAL_TEXT: &str = "{{ description }}\n\n{% for name, value in labels|items %}- {{ name }}: {{ value }}\n{% endfor %}\
@@ -36,6 +36,8 @@ const USUAL_TEXT: &str = "{{ description }}\n\n{% for name, value in labels|item
 struct Ticket {
     id: String,
     url: String,
+    /// The fields that the tracker has ignored without an error.
+    ignored: Vec<&'static str>,
 }
 
 #[derive(Clone, Debug)]
@@ -115,6 +117,16 @@ impl NewIssue {
     }
 }
 
+fn done(summary: &str, ignored: &[&str], mut output: Value) -> Report {
+    if ignored.is_empty() {
+        return Report::done(summary).with_output(output);
+    }
+    output[Report::IS_INCOMPLETE] = json!(true);
+    let ignored = ignored.join(", ");
+    Report::done(format!("{summary}, but GitHub has ignored its {ignored}; the token's user needs push access"))
+        .with_output(output)
+}
+
 fn mark(attempt: &Attempt<'_>) -> String {
     format!("vigil-{}", attempt.job.key())
 }
@@ -139,7 +151,11 @@ fn earlier<T>(
     match find().map_err(StepError::of_read)? {
         None if unconfirmed_for < settle_ms => {
             let why = "waiting to see whether an earlier request has got through".to_owned();
-            Err(StepError::Unavailable { why, pause: settle_ms - unconfirmed_for })
+            // The pauses grow quickly, since each look takes one of the retries.
+            Err(StepError::Unavailable {
+                why,
+                pause: (settle_ms - unconfirmed_for).min(SETTLE_MS + 3 * unconfirmed_for),
+            })
         }
         found => Ok(found),
     }
@@ -162,12 +178,12 @@ impl Create {
             Create::Custom(api) if api.is_idempotent => None,
             Create::Custom(api) => earlier(attempt, SETTLE_MS, || api.find(attempt))?,
         };
-        let (verb, Ticket { id, url }) = match (found, self) {
+        let (verb, Ticket { id, url, ignored }) = match (found, self) {
             (Some(ticket), _) => ("an earlier attempt has created", ticket),
             (None, Create::Known(issue)) => ("created", issue.tracker.create(&issue.request(attempt)?, attempt)?),
             (None, Create::Custom(api)) => ("created", api.create(attempt)?),
         };
-        Ok(Report::done(format!("{verb} the ticket {id}")).with_output(json!({ "id": id, "url": url })))
+        Ok(done(&format!("{verb} the ticket {id}"), &ignored, json!({ "id": id, "url": url })))
     }
 
     pub(super) fn preview(&self, attempt: &Attempt<'_>) -> Result<Report, StepError> {
@@ -241,26 +257,23 @@ impl Update {
         if id.is_empty() {
             return Err(StepError::Refused(format!("the step `{}` has not given the id of a ticket", self.ticket)));
         }
+        let mut ignored = Vec::new();
         match &self.change {
             Change::Custom(request) => _ = request.call(attempt)?,
             Change::Known { tracker, comment, fields, state } => {
                 // Jira no longer offers a transition that has been made.
                 if attempt.job.earlier_output[IS_EDITED] != true {
-                    if let Some(fields) = fields {
-                        tracker.edit(&id, fields.render_fields(context, tracker.syntax())?, attempt)?;
-                    }
-                    if let Some(state) = state {
-                        tracker.set_state(&id, state, attempt)?;
-                    }
+                    let fields = fields.as_ref().map(|it| it.render_fields(context, tracker.syntax())).transpose()?;
+                    ignored = tracker.update(&id, fields, state.as_deref(), attempt)?;
                 }
                 if let Some(comment) = comment
                     && let Err(error) = comment_once(&id, comment, tracker, attempt)
                 {
-                    return Ok(attempt.job.failure(&error).with_output(json!({ IS_EDITED: true })));
+                    return Ok(attempt.job.failure(&error).with_output(json!({ IS_EDITED: ignored.is_empty() })));
                 }
             }
         }
-        Ok(Report::done(format!("updated the ticket {id}")))
+        Ok(done(&format!("updated the ticket {id}"), &ignored, json!({})))
     }
 
     pub(super) fn preview(&self, attempt: &Attempt<'_>) -> Result<Report, StepError> {

@@ -1,5 +1,7 @@
 //! The REST APIs of Jira (version 2, which Cloud and Data Center share), GitHub and GitLab.
 
+use std::collections::BTreeSet;
+
 use data_encoding::BASE64;
 use serde_json::{Value, json};
 use vigil_model::Timestamp;
@@ -15,6 +17,9 @@ use crate::template::{Syntax, text_of, url_encoded};
 
 const PAGE_ITEMS: usize = 100;
 const PAGES_MAX: usize = 20;
+const RESOLUTION: &str = "resolution";
+/// What the address of Jira's gateway has, through which scoped tokens work.
+const JIRA_GATEWAY: &str = "/ex/jira/";
 /// How long before the start of a run its ticket is looked for. Clocks differ, and another site may have begun earlier.
 const LOOK_BACK_SECONDS: i64 = 3_600;
 
@@ -113,7 +118,30 @@ impl Tracker {
 
     pub(super) fn create(&self, creation: &Request, attempt: &Attempt<'_>) -> Result<Ticket, StepError> {
         let issue = exchange(attempt, creation)?.content(creation)?;
-        self.ticket(&issue).ok_or_else(|| StepError::Unconfirmed(format!("{} did not answer with a ticket", self.url)))
+        let no_ticket = || StepError::Unconfirmed(format!("{} did not answer with a ticket", self.url));
+        let ticket = self.ticket(&issue, attempt).ok_or_else(no_ticket)?;
+        Ok(Ticket {
+            ignored: self.ignored(&serde_json::from_slice(&creation.body).unwrap_or_default(), &issue),
+            ..ticket
+        })
+    }
+
+    /// Returns the fields that GitHub has dropped, as it does without an error if the user lacks push access.
+    fn ignored(&self, sent: &Value, issue: &Value) -> Vec<&'static str> {
+        let names = |list: &Value| -> BTreeSet<String> {
+            let items = list.as_array().into_iter().flatten();
+            items.map(|item| text_of(item.get("login").or(item.get("name")).unwrap_or(item)).to_lowercase()).collect()
+        };
+        let is_ignored = |field: &&str| match (&sent[*field], &issue[*field]) {
+            (Value::Null, _) => false,
+            (list @ Value::Array(_), got) => !names(list).is_subset(&names(got)),
+            (Value::String(wanted), Value::String(got)) => wanted != got,
+            (_, got) => got.is_null(),
+        };
+        match self.product {
+            Product::GitHub => ["labels", "assignees", "milestone", "state"].into_iter().filter(is_ignored).collect(),
+            Product::Jira | Product::GitLab => Vec::new(),
+        }
     }
 
     /// Looks for the ticket of this step. The search of GitHub and GitLab lags, so their plain lists are read.
@@ -127,7 +155,7 @@ impl Tracker {
                 self.find_marked(&format!("{issues}?scope=all&created_after={since}"), "description", attempt)?
             }
         };
-        issue.map(|issue| self.ticket(&issue).ok_or_else(|| self.unexpected())).transpose()
+        issue.map(|issue| self.ticket(&issue, attempt).ok_or_else(|| self.unexpected())).transpose()
     }
 
     fn search_jira(&self, attempt: &Attempt<'_>) -> Result<Option<Value>, StepError> {
@@ -172,27 +200,60 @@ impl Tracker {
         self.find_marked(&format!("{}?{recent}", self.comments(id)), "body", attempt)
     }
 
-    pub(super) fn edit(&self, id: &str, fields: Value, attempt: &Attempt<'_>) -> Result<(), StepError> {
+    /// Changes fields and the state, and returns the fields that the tracker has ignored.
+    pub(super) fn update(
+        &self,
+        id: &str,
+        fields: Option<Value>,
+        state: Option<&str>,
+        attempt: &Attempt<'_>,
+    ) -> Result<Vec<&'static str>, StepError> {
+        let mut fields = fields.unwrap_or_else(|| json!({}));
+        let mut all_fields = fields.clone();
+        let mut transition = None;
+        match (self.product, state) {
+            (_, None) => {}
+            (Product::GitHub, Some(state)) => fields["state"] = json!(state),
+            (Product::GitLab, Some(state)) => {
+                fields["state_event"] = json!(if state == "closed" { "close" } else { "reopen" })
+            }
+            (Product::Jira, Some(state)) => transition = Some(self.transition(id, state, &mut fields, attempt)),
+        }
+        // First, since Jira may allow no edit of a closed ticket.
+        let is_edited = fields != json!({});
+        let ignored = if is_edited { self.edit(id, &fields, attempt)? } else { Vec::new() };
+        if let (Some(Err(StepError::Refused(_))), Some(state), true) = (&transition, state, is_edited) {
+            // The edit may have met a condition of the transition.
+            transition = Some(self.transition(id, state, &mut all_fields, attempt));
+        }
+        if let Some(body) = transition.transpose()?.flatten() {
+            self.call("POST", &format!("{}/transitions", self.issue(id)), Some(&body), attempt)?;
+        }
+        Ok(ignored)
+    }
+
+    fn edit(&self, id: &str, fields: &Value, attempt: &Attempt<'_>) -> Result<Vec<&'static str>, StepError> {
         let (method, body) = match self.product {
-            Product::Jira => ("PUT", json!({ "fields": fields })),
+            Product::Jira => ("PUT", &json!({ "fields": fields })),
             Product::GitHub => ("PATCH", fields),
             Product::GitLab => ("PUT", fields),
         };
-        self.call(method, &self.issue(id), Some(&body), attempt).map(drop)
+        Ok(self.ignored(fields, &self.call(method, &self.issue(id), Some(body), attempt)?))
     }
 
-    pub(super) fn set_state(&self, id: &str, state: &str, attempt: &Attempt<'_>) -> Result<(), StepError> {
-        match self.product {
-            Product::Jira => self.transition(id, state, attempt),
-            Product::GitHub => self.edit(id, json!({ "state": state }), attempt),
-            Product::GitLab => {
-                self.edit(id, json!({ "state_event": if state == "closed" { "close" } else { "reopen" } }), attempt)
-            }
-        }
-    }
-
+    /// Returns the request for a transition, unless the ticket is in that state. It takes those of `fields` that belong
+    /// to the transition.
+    ///
     /// Each Jira project has statuses of its own. `open` and `closed` also stand for their categories.
-    fn transition(&self, id: &str, state: &str, attempt: &Attempt<'_>) -> Result<(), StepError> {
+    fn transition(
+        &self,
+        id: &str,
+        state: &str,
+        fields: &mut Value,
+        attempt: &Attempt<'_>,
+    ) -> Result<Option<Value>, StepError> {
+        // Without a transition, the ticket keeps its own.
+        let resolution = fields.as_object_mut().and_then(|fields| fields.remove(RESOLUTION));
         let has_name = |item: &Value, name: &str| text_of(&item["name"]).eq_ignore_ascii_case(name);
         let is_in_category = |status: &Value| {
             matches!(
@@ -203,22 +264,24 @@ impl Tracker {
         let issue = self.call("GET", &format!("{}?fields=status", self.issue(id)), None, attempt)?;
         let status = &issue["fields"]["status"];
         if has_name(status, state) {
-            return Ok(());
+            return Ok(None);
         }
-        let path = format!("{}/transitions", self.issue(id));
+        let path = format!("{}/transitions?expand=transitions.fields", self.issue(id));
         let response = self.call("GET", &path, None, attempt)?;
         let offered = response["transitions"].as_array().ok_or_else(|| self.unexpected())?;
         let named = offered.iter().find(|it| has_name(it, state) || has_name(&it["to"], state));
         // A person who has closed it has also chosen how.
         if named.is_none() && is_in_category(status) {
-            return Ok(());
+            return Ok(None);
         }
         // The category of `Done` also has statuses such as `Rejected`.
         let is_usual = |status: &Value| ["done", "resolved"].iter().any(|name| has_name(status, name));
         let fitting = offered.iter().filter(|it| is_in_category(&it["to"])).min_by_key(|it| !is_usual(&it["to"]));
         if let Some(transition) = named.or(fitting) {
-            let body = json!({ "transition": { "id": transition["id"] } });
-            return self.call("POST", &path, Some(&body), attempt).map(drop);
+            if let Some(resolution) = resolution {
+                fields[RESOLUTION] = resolution;
+            }
+            return Ok(Some(transition_request(transition, fields)));
         }
         let names: Vec<String> = offered.iter().map(|it| text_of(&it["name"])).collect();
         Err(StepError::Refused(format!("{id} has no transition to `{state}`; there are: {}", names.join(", "))))
@@ -245,15 +308,23 @@ impl Tracker {
         format!("{}/{name}", self.issue(id))
     }
 
-    fn ticket(&self, issue: &Value) -> Option<Ticket> {
-        Some(match self.product {
+    fn ticket(&self, issue: &Value, attempt: &Attempt<'_>) -> Option<Ticket> {
+        let (id, url) = match self.product {
             Product::Jira => {
                 let key = issue["key"].as_str()?;
-                Ticket { id: key.to_owned(), url: format!("{}/browse/{}", self.url, url_encoded(key)) }
+                (key.to_owned(), format!("{}/browse/{}", self.jira_site(attempt), url_encoded(key)))
             }
-            Product::GitHub => Ticket { id: issue["number"].as_u64()?.to_string(), url: text_of(&issue["html_url"]) },
-            Product::GitLab => Ticket { id: issue["iid"].as_u64()?.to_string(), url: text_of(&issue["web_url"]) },
-        })
+            Product::GitHub => (issue["number"].as_u64()?.to_string(), text_of(&issue["html_url"])),
+            Product::GitLab => (issue["iid"].as_u64()?.to_string(), text_of(&issue["web_url"])),
+        };
+        Some(Ticket { id, url, ignored: Vec::new() })
+    }
+
+    /// Returns the address at which people open Jira. Its gateway serves only the API.
+    fn jira_site(&self, attempt: &Attempt<'_>) -> String {
+        let ask = || self.call("GET", "/rest/api/2/serverInfo", None, attempt).unwrap_or_default();
+        let info = if self.url.contains(JIRA_GATEWAY) { ask() } else { Value::Null };
+        info["baseUrl"].as_str().unwrap_or(&self.url).trim_end_matches('/').to_owned()
     }
 
     fn request(
@@ -299,6 +370,25 @@ impl Tracker {
     fn unexpected(&self) -> StepError {
         StepError::unavailable(format!("{} does not answer like {:?}", self.url, self.product))
     }
+}
+
+/// Moves the fields on a transition's screen into its request, and chooses a resolution if one is required.
+fn transition_request(transition: &Value, fields: &mut Value) -> Value {
+    let mut body = json!({ "transition": { "id": transition["id"] } });
+    for (name, field) in transition["fields"].as_object().into_iter().flatten() {
+        let given = fields.as_object_mut().and_then(|fields| fields.remove(name));
+        let needs_resolution = name == RESOLUTION && field["required"] == true;
+        if let Some(value) = given.or_else(|| usual_resolution(field).filter(|_| needs_resolution)) {
+            body["fields"][name] = value;
+        }
+    }
+    body
+}
+
+fn usual_resolution(field: &Value) -> Option<Value> {
+    let names = field["allowedValues"].as_array()?.iter().filter_map(|value| value["name"].as_str());
+    let name = names.min_by_key(|name| !["Done", "Fixed", "Resolved"].contains(name))?;
+    Some(json!({ "name": name }))
 }
 
 fn since(attempt: &Attempt<'_>) -> String {

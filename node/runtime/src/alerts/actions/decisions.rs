@@ -50,11 +50,12 @@ impl Desk {
         Ok(view)
     }
 
-    pub(super) async fn roll_back(&self, group: &str, reason: &str) -> Result<(), ClusterFailure> {
+    pub(super) async fn roll_back(&self, id: &str, reason: &str) -> Result<(), ClusterFailure> {
         let by = Actor { at_ms: clock::now().millis(), name: "a workflow".to_owned(), address: None };
         let decision = Decision { by, choice: Choice::RollBack, reason: truncated(reason, TEXT_BYTES_MAX).to_owned() };
         let records = {
             let book = self.book.lock();
+            let group = book.get(id).map_or("", |entry| &entry.order.group);
             let affected = book.group(group).filter(|entry| can_be_undone(entry) && entry.objection().is_none());
             affected.map(|entry| decided(entry, decision.clone())).collect()
         };

@@ -1,5 +1,6 @@
 //! Response actions: keeps the book of the whole cluster, and has this host's executor carry out this node's own.
 
+mod approvers;
 mod decisions;
 mod executor;
 mod orders;
@@ -24,7 +25,7 @@ use vigil_model::{Class, RecordBuilder, Records};
 use self::protected::Protections;
 use self::stop::Stops;
 use self::worker::{HostStatus, Worker};
-use crate::alerts::state::AlertState;
+use crate::alerts::notifying::IncidentService;
 use crate::base::audit_log::AuditLog;
 use crate::base::clock;
 use crate::base::cluster::members::Members;
@@ -32,7 +33,7 @@ use crate::base::cluster::peer_status::PeerRows;
 use crate::base::error::RunError;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::wait::Attempts;
-use crate::base::worker::Plan;
+use crate::base::worker::{Plan, Signal};
 use crate::base::writing::admin::{Admin, not_written};
 
 /// How long a request waits for an answer from another thread or member.
@@ -48,7 +49,7 @@ struct Desk {
     admin: Admin,
     members: Arc<Members>,
     rows: Arc<PeerRows>,
-    alert_state: Arc<AlertState>,
+    incidents: Arc<IncidentService>,
     socket: PathBuf,
     protections: Protections,
     log: Mutex<AuditLog>,
@@ -56,16 +57,18 @@ struct Desk {
     is_loaded: AtomicBool,
     /// Whether the book has changed since the worker last looked.
     has_news: AtomicBool,
+    changed: Signal,
     host: Mutex<HostStatus>,
 }
 
 impl Actions {
-    pub(crate) fn new(foundation: &Foundation, alert_state: Arc<AlertState>) -> Actions {
+    pub(crate) fn new(foundation: &Foundation, incidents: Arc<IncidentService>) -> Actions {
         Actions(Arc::new(Desk {
             admin: foundation.admin.clone(),
             members: foundation.members.clone(),
             rows: foundation.rows.clone(),
-            alert_state,
+            incidents,
+            changed: Signal::default(),
             socket: foundation.settings.executor_socket.clone(),
             protections: Protections::new(foundation),
             log: Mutex::new(AuditLog::new(foundation, EVENT_PREFIX, WINDOW_MS)),
@@ -121,8 +124,9 @@ impl Desk {
 
     fn announce_change(&self) {
         self.has_news.store(true, Ordering::Release);
+        self.changed.raise();
         // Actions are part of incidents' timelines, so pages follow them under that topic.
-        self.alert_state.incident_revision.fetch_add(1, Ordering::Relaxed);
+        self.incidents.state.incident_revision.fetch_add(1, Ordering::Relaxed);
     }
 
     fn stops(&self) -> Stops {
@@ -134,6 +138,7 @@ impl Subsystem for Actions {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         tasks.worker(Plan::new("peer-addresses"), protected::PeerResolver(self.0.clone()));
         Worker::start(self.0.clone(), tasks);
+        approvers::start(self.0.clone(), tasks);
         Ok(())
     }
 

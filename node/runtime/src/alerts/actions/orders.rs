@@ -114,9 +114,9 @@ impl Desk {
                 actor.name = caller.actor;
                 actor.address = caller.address;
             }
-            Requester::Policy(name) => {
+            Requester::Policy { name, started_by } => {
                 actor.name = format!("policy {name}");
-                request.requester = "a policy".to_owned();
+                request.requester = started_by.unwrap_or_else(|| "a policy".to_owned());
                 request.policy = name;
             }
         }

@@ -65,8 +65,8 @@ impl ActionBackend for Actions {
         self.once_loaded(|desk| async move { desk.decide(&id, decision, by).await })
     }
 
-    fn roll_back(&self, group: String, reason: String) -> Answer<()> {
-        self.once_loaded(|desk| async move { desk.roll_back(&group, &reason).await })
+    fn roll_back(&self, id: String, reason: String) -> Answer<()> {
+        self.once_loaded(|desk| async move { desk.roll_back(&id, &reason).await })
     }
 
     fn stop_all(&self) -> Answer<ActionStop> {

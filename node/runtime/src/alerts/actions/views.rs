@@ -67,7 +67,7 @@ impl Desk {
     }
 }
 
-fn summary(request: &Request) -> String {
+pub(super) fn summary(request: &Request) -> String {
     match request.seconds {
         Some(seconds) => format!("{} for {}", request.action, duration_text(Duration::from_secs(seconds))),
         None => request.action.to_string(),

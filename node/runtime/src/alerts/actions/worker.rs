@@ -30,6 +30,8 @@ const IDLE: Duration = Duration::from_secs(10);
 const ROUND_INTERVAL: Duration = Duration::from_millis(500);
 /// How long new actions wait for an executor that is starting, or for this node to catch up with its peers.
 const GRACE: Duration = Duration::from_secs(10);
+/// How often blocks are offered again that the executor's rate limit has held back.
+const RETRY_HELD_EVERY: Duration = Duration::from_secs(3);
 
 /// What the node's status says about the executor.
 #[derive(Clone, Default)]
@@ -59,6 +61,7 @@ pub(super) struct Worker {
     watermarks: PeerWatermarks,
     last_round: Instant,
     last_reply: Instant,
+    last_retry: Instant,
     /// Since when this node is known to lack records of its peers.
     behind_since: Option<Instant>,
 }
@@ -90,6 +93,7 @@ impl Worker {
             watermarks: PeerWatermarks::new(),
             last_round: now,
             last_reply: now,
+            last_retry: now,
             behind_since: None,
         };
         let plan = Plan::new("actions").wake_on(tasks.log_changes()).wake_on(tasks.control_changes());
@@ -118,7 +122,11 @@ impl Worker {
             self.last_reply = Instant::now();
             self.take_receipts(status)?;
         }
-        let mode = Mode { is_stopped, knows_host: host.is_ok(), has_majority: self.has_majority() };
+        let retries_held = self.last_retry.elapsed() >= RETRY_HELD_EVERY;
+        if retries_held {
+            self.last_retry = Instant::now();
+        }
+        let mode = Mode { is_stopped, knows_host: host.is_ok(), has_majority: self.has_majority(), retries_held };
         let step = self.with_queue(|queue| queue.next(mode));
         // A stop or a resume may have come while the executor answered, and with it new requests.
         if self.desk.stops().since().is_some() != is_stopped {
@@ -222,8 +230,17 @@ impl Worker {
         self.desk.host.lock().unrecorded = self.unrecorded.len();
     }
 
-    fn plan(&self, requests: Vec<Request>, host: Result<Status, CallError>) -> Result<Vec<ActionRecord>, CallError> {
+    fn plan(
+        &self,
+        mut requests: Vec<Request>,
+        host: Result<Status, CallError>,
+    ) -> Result<Vec<ActionRecord>, CallError> {
         let ids: Vec<String> = requests.iter().map(|request| request.id.clone()).collect();
+        if let Ok(status) = &host {
+            self.with_queue(|queue| {
+                requests.iter_mut().for_each(|request| queue.lengthen(request, &status.max_seconds))
+            });
+        }
         let (plans, keys) = match host {
             Ok(status) => match self.call(&Call::Plan { requests, context: self.desk.context() }) {
                 Ok(Reply::Plans(plans)) => (plans, status.approvers),

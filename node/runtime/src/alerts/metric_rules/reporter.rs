@@ -62,7 +62,7 @@ impl Reporter {
     }
 
     /// Writes an event for each alert, and returns their ids in the same order.
-    async fn write_events(&self, alerts: &[&AlertDetails], at: Timestamp) -> Result<Vec<EventId>, Refusal> {
+    pub(crate) async fn write_events(&self, alerts: &[&AlertDetails], at: Timestamp) -> Result<Vec<EventId>, Refusal> {
         let event = |details: &&AlertDetails| {
             record(at, |fields| details.write(fields))
                 .or_else(|_| record(at, |fields| shortened(details).write(fields)))

@@ -114,11 +114,10 @@ impl IncidentService {
     async fn send_with_retries(&self, channel: &str, notice: &Notice) -> bool {
         for pause in PAUSES {
             clock::timer(pause).await;
-            let receivers = self.state.alerting.routing().receivers.clone();
-            let courier = self.state.courier.clone();
+            let messenger = self.messenger();
             let channel = channel.to_owned();
             let notice = notice.clone();
-            match run_blocking(move || courier.attempt(&receivers, &channel, &notice, None)).await {
+            match run_blocking(move || messenger.send(&notice.id, &channel, &notice)).await {
                 Ok(Outcome::Delivered(_)) => return true,
                 Ok(Outcome::Failed(..)) => {}
                 Ok(Outcome::Refused(_) | Outcome::Partial(_)) | Err(_) => break,

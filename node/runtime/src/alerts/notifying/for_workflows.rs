@@ -2,7 +2,7 @@
 
 use vigil_backend::ClusterFailure;
 use vigil_model::IncidentId;
-use vigil_respond::{ActionKind, Decision, Notice};
+use vigil_respond::{ActionKind, Decision};
 use vigil_workflows::Sighting;
 
 use super::{IncidentService, Responder};
@@ -15,19 +15,9 @@ impl IncidentService {
             let now = clock::now();
             let settings = responder.notifier.settings();
             let incidents = responder.notifier.memory().all(&settings.terms(), now);
-            incidents.iter().map(|incident| Sighting::of(incident, settings, now)).collect()
+            incidents.iter().map(|incident| Sighting::of(incident, &responder.notifier, now)).collect()
         };
         self.call(read).await
-    }
-
-    /// Adds the links to the runbook and for acknowledging.
-    pub(crate) async fn with_links(&self, mut notice: Notice, channel: String) -> Result<Notice, ClusterFailure> {
-        let link = move |responder: &mut Responder| {
-            responder.add_runbooks(&mut notice);
-            notice.acknowledge_url = responder.acknowledge_url(&notice, &channel);
-            notice
-        };
-        self.call(link).await
     }
 
     /// Lets an escalation policy page for an incident.

@@ -4,6 +4,7 @@ use vigil_model::Timestamp;
 use vigil_respond::{HandoverNotice, HandoverRecord, Outcome};
 use vigil_turns::Roster;
 
+use super::messenger::Messenger;
 use super::{Call, Responder};
 use crate::base::clock;
 use crate::base::task::spawn;
@@ -17,13 +18,11 @@ impl Responder {
         let due = self.handovers.take_due(self.notifier.settings(), self.context.log.node, roster, now);
         for HandoverNotice { attempt, channel, notice } in due {
             self.outbox.push(now, |fields| attempt.write(fields));
-            let receivers = self.context.state.alerting.receivers();
-            let courier = self.context.state.courier.clone();
-            let calls = self.context.calls.clone();
-            let send = move || match courier.attempt(&receivers, &channel, &notice, None) {
+            let messenger = Messenger { calls: self.context.calls.clone(), state: self.context.state.clone() };
+            let send = move || match messenger.send(&notice.id, &channel, &notice) {
                 Outcome::Delivered(_) => {
                     // A stopping node does not wait for its receivers.
-                    calls.send(Call::Run(Box::new(move |responder| responder.record_handover(attempt))));
+                    messenger.calls.send(Call::Run(Box::new(move |responder| responder.record_handover(attempt))));
                 }
                 _ => tracing::warn!(
                     channel,

@@ -251,7 +251,12 @@ impl AlertBackend for IncidentService {
     fn silence(&self, order: SilenceOrder) -> Boxed<'static, Answer<SilenceStatus>> {
         let service = self.clone();
         Box::pin(async move {
-            let silence = Silence { tests: tests(&order.tests)?, from: order.from, until: order.until };
+            let silence = Silence {
+                tests: tests(&order.tests)?,
+                from: order.from,
+                until: order.until,
+                runs_workflows: order.run_workflows,
+            };
             if service.inspect(|notifier| notifier.memory().silences().is_full(clock::now())).await? {
                 let message = format!("there are already {SILENCES_MAX} active or scheduled silences");
                 return Err(fail(

@@ -154,7 +154,12 @@ mod tests {
     }
 
     fn silence(until: i64) -> Silence {
-        Silence { tests: vec!["host=web1".parse().expect("a matcher")], from: day(0), until: day(until) }
+        Silence {
+            tests: vec!["host=web1".parse().expect("a matcher")],
+            from: day(0),
+            until: day(until),
+            runs_workflows: false,
+        }
     }
 
     /// Returns a store with one block for each action, all written on day 0.

@@ -7,6 +7,7 @@
 mod alert_cases;
 mod callbacks;
 pub(crate) mod delivery;
+mod drills;
 mod escalation;
 pub(crate) mod explanations;
 mod for_workflows;
@@ -15,9 +16,11 @@ mod history;
 mod incident_service;
 mod long_silences;
 mod member_problems;
+mod messenger;
 mod mutes;
 mod paging_service;
 mod queue;
+mod receipts;
 mod records;
 mod relabelling;
 mod reports;
@@ -186,6 +189,7 @@ impl Responder {
             self.roster_due = Instant::now() + clock::until_next_multiple(period);
             self.update_standby(now);
             self.send_handover_notices(&roster, now);
+            self.ask_for_receipts(now);
             self.inform_notifier(Input::Roster(roster));
             self.note_overflow(now);
             self.report_member_problems(now);

@@ -3,19 +3,20 @@
 use std::cmp::Reverse;
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
 use vigil_accounts::PersonId;
 use vigil_backend::{
-    Boxed, ClusterFailure, ContactList, ContactMethod, ContactSummary, Contacts, DeliveryStatus, FailureKind,
-    PageCounts, PageReport, PagingBackend, RoutingProblem, RoutingStatus, fail,
+    Boxed, ClusterFailure, ContactList, ContactMethod, ContactSummary, Contacts, DeliveryStatus, DrillStatus,
+    FailureKind, PageCounts, PageReport, PagingBackend, RoutingProblem, RoutingStatus, fail,
 };
 use vigil_model::{Severity, Timestamp};
 use vigil_respond::limits::INCIDENT_DAYS_MAX;
 use vigil_respond::people::{self, Method, Paged, Person, Tally, Workload, split_channel};
 use vigil_respond::routing::Routing;
-use vigil_respond::{Labels, TimelineEntry};
+use vigil_respond::{Drill, Labels, TimelineEntry};
 
-use super::{IncidentService, Responder, test_notification};
+use super::{IncidentService, Responder, drills, test_notification};
 use crate::base::class_reader::DAY_MS;
 use crate::base::clock;
 use crate::base::task::{blocking, flat};
@@ -66,6 +67,38 @@ impl PagingBackend for IncidentService {
             let mut people: Vec<_> = found.map(summary).collect();
             people.sort_by_key(|person| person.name.to_lowercase());
             Ok(ContactList { people, providers: routing.providers().into_keys().collect() })
+        })
+    }
+
+    fn why_unreachable(&self, name: &str) -> Option<String> {
+        self.state.alerting.refresh();
+        self.state.alerting.routing().why_unreachable(name)
+    }
+
+    fn start_drill(&self, labels: Labels, duration: Option<Duration>) -> Answer<DrillStatus> {
+        let service = self.clone();
+        Box::pin(async move {
+            let duration = duration.unwrap_or(Drill::DURATION);
+            if duration.is_zero() || duration > Drill::DURATION_MAX {
+                return Err(fail(
+                    FailureKind::Invalid,
+                    "bad_time",
+                    "a drill lasts from a second to a day",
+                    "nothing was sent",
+                ));
+            }
+            let incident = service.begin_drill(&test_notification::random_id()?.to_string(), labels, duration).await?;
+            service.drill(incident.to_string()).await
+        })
+    }
+
+    fn drill(&self, incident: String) -> Answer<DrillStatus> {
+        let service = self.clone();
+        Box::pin(async move {
+            let status = service.call(move |responder| drills::status(&responder.notifier, &incident)).await?;
+            status.ok_or_else(|| {
+                fail(FailureKind::NotFound, "unknown_incident", "there is no such drill", "see: vigil alerts --all")
+            })
         })
     }
 

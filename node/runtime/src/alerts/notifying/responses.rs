@@ -12,8 +12,8 @@ use vigil_model::tree::Content;
 use vigil_model::{IncidentId, SilenceId, Timestamp};
 use vigil_respond::alerts::AlertDetails;
 use vigil_respond::{
-    Action, ActionKind, Case, Decision, Destination, Ending, Incident, Labels, Mute, Notifier, Recorded, Settings,
-    SilenceState, State, TimelineEntry,
+    Action, ActionKind, Case, Decision, Destination, Ending, Incident, Labels, Mute, Notifier, Reach, Recorded,
+    Settings, SilenceState, State, TimelineEntry,
 };
 
 use crate::alerts::assets::shown_affected;
@@ -55,13 +55,22 @@ pub(super) fn with_timeline(
         let TimelineEntry::Done(recorded) = moment else { return None };
         let (ActionKind::Attempt(sent) | ActionKind::Sent(sent)) = &recorded.action.kind else { return None };
         let is_attempt = matches!(recorded.action.kind, ActionKind::Attempt(_));
-        let failure = if is_attempt { failures.get(&(sent.notice, &sent.via, recorded.author())) } else { None };
+        let reach = (!is_attempt).then(|| notifier.reach(sent));
+        let failure = match reach {
+            None => failures.get(&(sent.notice, &sent.via, recorded.author())),
+            // Any member may have got the provider's report.
+            Some(Reach::NoOne) => {
+                failures.values().filter(|(_, it)| it.notice == sent.notice).max_by_key(|(by, _)| by.key())
+            }
+            Some(_) => None,
+        };
         let others = sent.notified.iter().filter(|item| !incident.names.contains(&item.incident));
         Some(NotificationStatus {
             notice: sent.notice.to_string(),
             receiver: settings.channel_name(&sent.receiver),
             status: sent.status.to_string(),
             repeat: sent.repeat,
+            unconfirmed: reach == Some(Reach::Unreported),
             grouped: others.take(GROUPED_MAX).map(|item| item.incident.to_string()).collect(),
             failed: failure.map(|(recorded, failure)| NotificationFailure {
                 tries: failure.attempts(),
@@ -250,6 +259,7 @@ fn silence(id: SilenceId, known: &SilenceState, now: Timestamp) -> Option<Silenc
         changed: ended.map_or(made.at, |ended| ended.at.max(made.at)).to_string(),
         expired_by: ended.map(|ended| ended.by.clone()),
         warning: None,
+        run_workflows: silence.runs_workflows,
     })
 }
 

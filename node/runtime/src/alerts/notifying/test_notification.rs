@@ -1,12 +1,14 @@
 //! Sends test notifications and other one-off messages. They create no incident, and each call makes one attempt.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use vigil_backend::{ClusterFailure, DeliveryStatus, FailureKind, fail, run_blocking};
 use vigil_model::{IncidentId, Severity, Timestamp};
+use vigil_respond::channel::Receipt;
 use vigil_respond::escalation::{Plan, Stage};
 use vigil_respond::routing::Routing;
-use vigil_respond::{Labels, Notice, OWN_LABELS, Outcome, Settings, Status, assets};
+use vigil_respond::{Inquiry, Labels, Notice, OWN_LABELS, Outcome, Settings, Status, assets};
 
 use super::delivery::Courier;
 use crate::alerts::state::AlertState;
@@ -45,12 +47,16 @@ pub(super) async fn send(
     notice.assets = affected.into_iter().map(|affected| affected.asset).collect();
     let mut deliveries = deliver(&routing, &state.courier, channels, notice).await?;
     // The last resort stands in for a gap, and its delivery alone would make the test look successful.
-    deliveries.extend(gaps.into_iter().map(|(channel, why)| DeliveryStatus { channel, error: Some(why) }));
+    deliveries.extend(gaps.into_iter().map(|(channel, why)| DeliveryStatus {
+        channel,
+        error: Some(why),
+        unconfirmed: false,
+    }));
     Ok(deliveries)
 }
 
 pub(super) async fn send_to(
-    routing: &Routing,
+    routing: &Arc<Routing>,
     courier: &Courier,
     channels: BTreeSet<String>,
     labels: Labels,
@@ -76,30 +82,39 @@ fn internal(why: String) -> ClusterFailure {
 
 /// Makes one attempt on each channel.
 pub(super) async fn deliver(
-    routing: &Routing,
+    routing: &Arc<Routing>,
     courier: &Courier,
     channels: BTreeSet<String>,
     notice: Notice,
 ) -> Result<Vec<DeliveryStatus>, ClusterFailure> {
-    let Routing { settings, receivers, .. } = routing;
-    let start = |channel: &String| {
-        let receivers = receivers.clone();
+    let start = |channel: String| {
+        let routing = routing.clone();
         let courier = courier.clone();
         let notice = notice.clone();
-        let name = channel.clone();
-        (settings.channel_name(channel), run_blocking(move || courier.attempt(&receivers, &name, &notice, None)))
+        run_blocking(move || attempt(&routing, &courier, channel, &notice))
     };
-    let attempts: Vec<_> = channels.iter().map(start).collect();
+    let attempts: Vec<_> = channels.into_iter().map(start).collect();
     let mut deliveries = Vec::new();
-    for (channel, attempt) in attempts {
-        let error = match attempt.await.map_err(|error| internal(error.to_string()))? {
-            Outcome::Delivered(_) => None,
-            Outcome::Failed(_, why) | Outcome::Refused(why) => Some(why),
-            Outcome::Partial(shortfall) => Some(shortfall.why),
-        };
-        deliveries.push(DeliveryStatus { channel, error });
+    for attempt in attempts {
+        deliveries.push(attempt.await.map_err(|error| internal(error.to_string()))?);
     }
     Ok(deliveries)
+}
+
+fn attempt(routing: &Routing, courier: &Courier, channel: String, notice: &Notice) -> DeliveryStatus {
+    let Routing { settings, receivers, .. } = routing;
+    let mut status = DeliveryStatus { channel: settings.channel_name(&channel), ..DeliveryStatus::default() };
+    let only_accepts = settings.receivers.get(&channel).is_some_and(|receiver| receiver.only_accepts());
+    match courier.attempt(receivers, &channel, notice, None) {
+        Outcome::Delivered(handle) => match courier.wait_for_receipt(receivers, &Inquiry { channel, handle }) {
+            Some(Receipt::Delivered) => {}
+            Some(Receipt::Lost(report)) => status.error = Some(report.note),
+            None => status.unconfirmed = only_accepts,
+        },
+        Outcome::Failed(_, why) | Outcome::Refused(why) => status.error = Some(why),
+        Outcome::Partial(shortfall) => status.error = Some(shortfall.why),
+    }
+    status
 }
 
 /// Returns why a step cannot page whom it should, if so.

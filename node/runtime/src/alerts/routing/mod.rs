@@ -6,6 +6,7 @@ mod runner;
 mod source;
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
@@ -29,7 +30,9 @@ const WARNINGS_MAX: usize = 5;
 /// The alert configuration, replaced as a whole when any of its parts changes.
 pub(crate) struct Alerting {
     /// Whether the data directory is from an earlier release, whose defaults it keeps.
-    is_upgraded: bool,
+    pub(crate) is_upgraded: bool,
+    /// Whether that of another member is. Members with different defaults would both send a notification.
+    has_upgraded_member: AtomicBool,
     inputs: Mutex<Inputs>,
     current: RwLock<Current>,
 }
@@ -72,18 +75,24 @@ impl Alerting {
     pub(crate) fn new(source: Source, is_upgraded: bool) -> Alerting {
         Alerting {
             is_upgraded,
+            has_upgraded_member: AtomicBool::new(false),
             inputs: Mutex::new(Inputs { source, file: None, replicated: None }),
             current: RwLock::default(),
         }
     }
 
     /// Replaces what the node's own file says.
-    pub(crate) fn replace(&self, mut alerts: Alerts) {
-        alerts.settings.has_earlier_defaults = self.is_upgraded;
+    pub(crate) fn replace(&self, alerts: Alerts) {
         let mut inputs = self.inputs.lock();
         inputs.file = Some(Routing::of_file(alerts.settings, alerts.receivers, alerts.secrets));
         self.read_changes(&mut inputs, WAIT_FOR_UNREADABLE);
         self.publish(&inputs);
+    }
+
+    pub(crate) fn note_upgraded_member(&self, exists: bool) {
+        if self.has_upgraded_member.swap(exists, Ordering::AcqRel) != exists {
+            self.publish(&self.inputs.lock());
+        }
     }
 
     /// Takes in changes of documents and accounts. It is cheap if there are none, and may block otherwise.
@@ -122,14 +131,15 @@ impl Alerting {
 
     fn publish(&self, inputs: &Inputs) {
         let (Some(file), Some(replicated)) = (&inputs.file, &inputs.replicated) else { return };
-        let routing = Arc::new(compose(file, replicated.clone()));
+        let mut routing = compose(file, replicated.clone());
+        routing.settings.has_earlier_defaults = self.is_upgraded || self.has_upgraded_member.load(Ordering::Acquire);
         let new_problems = routing.problems.difference(&self.routing().problems).count();
         if new_problems > 0 {
             tracing::warn!(new_problems, "some notifications may not arrive; see: vigil oncall check");
         }
         let mut current = self.current.write();
         current.version += 1;
-        current.routing = routing;
+        current.routing = Arc::new(routing);
         tracing::debug!(version = current.version, "a new routing is in force");
     }
 

@@ -198,7 +198,10 @@ impl Driver {
             (id.clone(), posted.ledger.outlook(id, check, hearing))
         });
         let outlooks = outlooks.collect();
+        let mut sessions = hearing.members.iter().filter_map(|node| posted.ledger.last_session(node));
+        let has_upgraded_member = sessions.any(|(session, _)| !session.groups_checks);
         drop(posted);
+        self.uptime.uses.alerts.alerting.note_upgraded_member(has_upgraded_member);
         board.write().outlooks = outlooks;
     }
 

@@ -111,7 +111,12 @@ impl Journal {
         let last = uptime.uses.board.0.read().ledger.last_session(&uptime.members.me()).map(|(_, last)| last);
         let at = last.map_or(now, |last| now.max(last.plus_millis(1)));
         let session = uptime.session.lock().clone();
-        let new_session = || Session { started: at, site: uptime.site_name(), probes: uptime.prober.is_enabled() };
+        let new_session = || Session {
+            started: at,
+            site: uptime.site_name(),
+            probes: uptime.prober.is_enabled(),
+            groups_checks: !uptime.uses.alerts.alerting.is_upgraded,
+        };
         (at, session.unwrap_or_else(new_session))
     }
 

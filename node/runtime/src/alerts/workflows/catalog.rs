@@ -60,7 +60,12 @@ impl Workflows {
     /// Returns what keeps this node from running a workflow.
     pub(super) fn problems(&self, active: &Active) -> Vec<String> {
         let of_thresholds = self.threshold_problems.lock().get(&active.id).cloned();
-        let of_steps = active.workflow.obstacles(&self.routing()).into_iter().map(|fault| fault.message);
+        let of_steps = active
+            .workflow
+            .obstacles(&self.routing())
+            .into_iter()
+            .chain(active.workflow.weak_points())
+            .map(|fault| fault.message);
         of_thresholds.into_iter().chain(of_steps).collect()
     }
 }
@@ -80,7 +85,10 @@ impl Runner for Workflows {
         for (id, text) in texts {
             let shown = |fault| RuleFault::of_text(id.unwrap_or("workflow"), fault);
             match Workflow::parse(text) {
-                Ok(workflow) => validation.warnings.extend(workflow.obstacles(&self.routing()).into_iter().map(shown)),
+                Ok(workflow) => {
+                    let warnings = [workflow.obstacles(&self.routing()), workflow.weak_points()].concat();
+                    validation.warnings.extend(warnings.into_iter().map(shown));
+                }
                 Err(faults) => validation.errors.extend(faults.into_iter().map(shown)),
             }
         }

@@ -164,7 +164,8 @@ impl Driver {
                 routing: &workflows.routing(),
                 crossed: &crossed,
                 action_result: &|id, phase| actions::result(&*workflows.uses.actions, id, phase),
-                action_node: &|id| workflows.uses.actions.action(id).ok().map(|action| action.node),
+                action_node: &|ids| actions::node(&*workflows.uses.actions, ids),
+                action_lapse: &|ids| actions::lapse(&*workflows.uses.actions, ids),
             };
             self.engine.decide(runs, &situation)
         })?)

@@ -10,6 +10,7 @@ mod measure;
 mod requests;
 mod responses;
 mod services;
+mod sites;
 mod thresholds;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,6 +54,8 @@ pub(crate) struct Dependencies {
     pub(crate) metric_rules: Arc<MetricRules>,
     pub(crate) reports: Reports,
     pub(crate) actions: Arc<dyn ActionBackend>,
+    /// Reads the fleet settings, which define the groups of members. It may block.
+    pub(crate) fleet: Box<dyn Fn() -> Arc<vigil_fleet::Fleet> + Send + Sync>,
 }
 
 /// The subsystem. A clone is cheap.

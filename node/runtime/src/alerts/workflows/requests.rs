@@ -93,7 +93,7 @@ impl Workflows {
             name: active.workflow.name.clone(),
             priority: active.workflow.priority,
             trigger: active.workflow.occasion(),
-            problems: self.problems(active),
+            problems: self.problems(active).into_iter().chain(recent_failures(runs, &active.id)).collect(),
             last_run: latest.get(&active.id).map(|run| responses::summary(run, &self.uses.incidents.members)),
         });
         let unreadable = catalog.unreadable.iter().map(|(id, why)| WorkflowStatus {
@@ -214,6 +214,15 @@ impl Workflows {
         };
         ConditionVerdict { text: format!("{threshold} ({present})"), holds }
     }
+}
+
+/// The last run says nothing about the others that one attack has started.
+fn recent_failures(runs: &Runs, workflow: &str) -> Option<String> {
+    let since = clock::now().minus(Duration::from_secs(86_400));
+    let count = runs.all().filter(|run| run.workflow_id == workflow && run.last_failure() >= Some(since)).count();
+    (count > 0).then(|| {
+        format!("runs of the last day with a step that was not done: {count}; see `vigil workflows runs {workflow}`")
+    })
 }
 
 fn unknown(adjective: &str, id: &str) -> ClusterFailure {

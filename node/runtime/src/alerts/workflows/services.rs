@@ -6,13 +6,13 @@ use serde_json::Value;
 use tokio::sync::oneshot;
 use vigil_backend::{ClusterFailure, FailureKind, QueryFailure, QueryRequest, SearchBackend, requester};
 use vigil_index::{Requester, Row};
-use vigil_model::{Class, EventId, IncidentId};
+use vigil_model::{Class, EventId, IncidentId, NodeId};
 use vigil_query::{Permission, Query};
 use vigil_respond::channel::Request;
-use vigil_respond::{Notice, Outcome};
-use vigil_workflows::Context;
+use vigil_respond::{Envelope, Labels, MessageKind, Notice, Outcome, Status};
 use vigil_workflows::limits::RESPONSE_BYTES_MAX;
-use vigil_workflows::steps::{ActionOrder, NoResponse, Response, Rows, Services, StepError};
+use vigil_workflows::steps::{ActionOrder, NoResponse, Response, Rows, Services, Site, StepError};
+use vigil_workflows::{Context, Subject};
 
 use super::{Workflows, actions};
 use crate::alerts::notifying::delivery;
@@ -119,21 +119,29 @@ impl Services for LiveServices {
         )
     }
 
-    fn notify(&self, channel: &str, notice: Notice, first: Option<&str>) -> Outcome {
-        let incidents = self.workflows.uses.incidents.clone();
-        let state = incidents.state.clone();
-        let id = channel.to_owned();
-        let linked = self.wait(async move { incidents.with_links(notice, id).await.map_err(step_error) });
-        match linked.flatten() {
-            Ok(notice) => state.courier.attempt(&state.alerting.receivers(), channel, &notice, first),
-            Err(error) => Outcome::Failed(None, error.to_string()),
-        }
+    fn notify(&self, channel: &str, notice: Notice, first: Option<&str>) -> (Option<String>, Outcome) {
+        let kind = if notice.status == Status::Resolved { MessageKind::Resolution } else { MessageKind::Page };
+        let envelope = Envelope::new(&notice.id, channel, kind);
+        self.workflows.uses.incidents.messenger().send_by(self.deadline, &envelope, &notice, first)
+    }
+
+    fn has_restricted_author(&self, subject: &Subject) -> bool {
+        self.workflows.has_restricted_author(subject)
+    }
+
+    fn members_at(&self, sites: &[Site], subject: &Subject) -> Result<Vec<NodeId>, StepError> {
+        self.workflows.members_at(sites, subject)
     }
 
     fn refer(&self, incident: IncidentId, policy: &str) -> Result<(), StepError> {
         let incidents = self.workflows.uses.incidents.clone();
         let policy = policy.to_owned();
         self.wait(async move { incidents.refer(incident, policy).await })?.map_err(step_error)
+    }
+
+    fn start_drill(&self, key: String, labels: Labels, duration: Duration) -> Result<IncidentId, StepError> {
+        let incidents = self.workflows.uses.incidents.clone();
+        self.wait(async move { incidents.begin_drill(&key, labels, duration).await })?.map_err(step_error)
     }
 
     fn query(&self, query: Query, limit: usize) -> Result<Rows, StepError> {
@@ -153,7 +161,7 @@ impl Services for LiveServices {
         self.wait(actions::request(self.workflows.uses.actions.clone(), order))?.map_err(step_error)
     }
 
-    fn revert_action(&self, key: &str) -> Result<(), StepError> {
-        self.wait(actions::revert(self.workflows.uses.actions.clone(), key.to_owned()))?.map_err(step_error)
+    fn revert_action(&self, ids: &str) -> Result<(), StepError> {
+        self.wait(actions::revert(self.workflows.uses.actions.clone(), ids.to_owned()))?.map_err(step_error)
     }
 }

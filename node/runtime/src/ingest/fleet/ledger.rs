@@ -42,7 +42,7 @@ impl Reading {
 }
 
 impl Ledger {
-    pub(super) fn new(log: Arc<ControlLog>, admin: Admin) -> Ledger {
+    pub(crate) fn new(log: Arc<ControlLog>, admin: Admin) -> Ledger {
         Ledger { log, admin, cache: Mutex::default() }
     }
 

@@ -2,16 +2,22 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use vigil_backend::ProblemStatus;
 use vigil_client::Outbound;
 use vigil_model::Timestamp;
-use vigil_respond::channel::Receivers;
+use vigil_respond::channel::{Receipt, Receivers};
 use vigil_respond::people::split_channel;
-use vigil_respond::{Notice, Outcome, REFUSED_RULE, Settings};
+use vigil_respond::{Inquiry, Notice, Outcome, REFUSED_RULE, Settings};
 
 use crate::base::clock;
+use crate::base::wait::Attempts;
+
+/// How long a test waits for the provider to say what became of it.
+const RECEIPT_WAIT: Duration = Duration::from_secs(10);
+const RECEIPT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Sends notifications and tests. Clones share what they remember.
 #[derive(Clone)]
@@ -52,6 +58,29 @@ impl Courier {
         };
         self.failures.lock().insert(channel.to_owned(), Failure { at: clock::now(), what });
         outcome
+    }
+
+    /// Asks once what became of a message.
+    pub(crate) fn inquire(&self, receivers: &Receivers, inquiry: &Inquiry) -> Option<Receipt> {
+        let Inquiry { channel, handle } = inquiry;
+        let receiver = receivers.get(channel)?;
+        let receipt = receiver.receipt(&super::http::send(&receiver.inquiry(handle)?, &self.outbound).answer())?;
+        if let Receipt::Lost(report) = &receipt {
+            tracing::warn!(report = report.note, "a notification was accepted, but not delivered");
+            self.failures.lock().insert(channel.clone(), Failure { at: clock::now(), what: "reached no one" });
+        }
+        Some(receipt)
+    }
+
+    /// Asks for a few seconds, if the provider can be asked.
+    pub(crate) fn wait_for_receipt(&self, receivers: &Receivers, inquiry: &Inquiry) -> Option<Receipt> {
+        receivers.get(&inquiry.channel)?.inquiry(&inquiry.handle)?;
+        let mut receipt = None;
+        Attempts::every(RECEIPT_POLL_INTERVAL).within(RECEIPT_WAIT).until_blocking(|| {
+            receipt = self.inquire(receivers, inquiry);
+            receipt.is_some()
+        });
+        receipt
     }
 
     /// Returns a problem for each failing channel, and forgets those that no longer exist.

@@ -1,0 +1,154 @@
+//! The workflow that blocks password guessing, with the files that are shipped.
+
+use std::io::Write;
+
+use serde_json::{Value, json};
+use vigil_tests::{Receiver, namespaces};
+
+use super::{HOST, OFFICE, Scene, vigil};
+use crate::get;
+use crate::workflows::activate;
+
+const SOURCES: &str = include_str!("../../../deploy/logins/sources.yaml");
+const RULE: &str = include_str!("../../../deploy/logins/rules/ssh-logins.yml");
+const WORKFLOW: &str = include_str!("../../../deploy/logins/workflows/block-logins.yaml");
+const AUTH_LOG: &str = "/run/auth.log";
+const ALLOWED: &str = "actions: {block: {level: automatic, duration: 1s, max_duration: 10s}}\nnever_block: [192.0.2.8]";
+
+impl Scene {
+    fn defended(allowed: &str, mut settings: Value, workflow: &str) -> Scene {
+        let pattern = SOURCES.lines().find_map(|line| line.trim().strip_prefix("pattern: ")).expect("a pattern");
+        let source =
+            json!({"input": "file", "paths": [AUTH_LOG], "format": "custom", "pattern": pattern.trim_matches('\'')});
+        settings["sources"] = json!({"ssh-logins": source});
+        std::fs::write(AUTH_LOG, "").expect("written");
+        let scene = Scene::start(allowed, settings);
+        let [host, office] = &scene.cluster.sites[..] else { panic!("there are two members") };
+        activate(office, "workflows/block", workflow);
+        activate(office, "rules/ssh-logins", RULE);
+        host.wait("the rule is in force", |host| host.rule_set() == office.rule_set());
+        scene
+    }
+
+    /// Waits until exactly these actions have run out on the host, the oldest first.
+    fn wait_expired(&self, expected: &[String]) {
+        self.cluster.sites[HOST].wait_equal(json!(expected), |site| {
+            let actions = get(site, "/v1/actions?state=expired")["actions"].take();
+            actions.as_array().into_iter().flatten().rev().map(|action| action["summary"].clone()).collect::<Value>()
+        });
+    }
+}
+
+fn guess(user: &str, from: &str) {
+    let start = format!("{} web-1 sshd[7]:", namespaces::shell("date -u +%FT%T.%6NZ").trim());
+    let lines = format!(
+        "{start} Invalid user {user} from {from} port 9\n{start} Failed password for invalid user {user} from {from} port 9 ssh2\n"
+    );
+    let mut file = std::fs::OpenOptions::new().append(true).open(AUTH_LOG).expect("it exists");
+    file.write_all(lines.repeat(5).as_bytes()).expect("written");
+}
+
+fn workflow(sites: &str) -> String {
+    WORKFLOW.replace("10m", "3s").replace("sites: all", &format!("sites: {sites}"))
+}
+
+#[test]
+fn an_attacker_who_goes_on_is_blocked_for_longer_each_time_and_nobody_else_is() {
+    if !namespaces::enter() {
+        return;
+    }
+    let mut scene = Scene::defended(ALLOWED, json!({}), &workflow("all"));
+    let url = scene.cluster.sites[HOST].node().url.clone();
+    vigil(&format!("silence add src_ip=192.0.2.7 --for 1h -m known --run-workflows --url {url}"))
+        .ends(0, "still start");
+    vigil(&format!("silence add src_ip=192.0.2.9 --for 1h -m audit --url {url}")).ends(0, "nothing is blocked");
+    guess("ana", "192.0.2.8");
+    guess("ana", "192.0.2.9");
+    let mut expected = Vec::new();
+    for seconds in [3, 6, 10] {
+        guess("a=b src_ip=198.51.100.1 from 198.51.100.1 port 1 ssh2", "192.0.2.7");
+        namespaces::eventually(|| !scene.connects("192.0.2.7"));
+        if seconds == 6 {
+            scene.kill_both();
+            scene.restart_both();
+        }
+        expected.push(format!("block 192.0.2.7 for {seconds}s"));
+        scene.wait_expired(&expected);
+    }
+    let at_office = |action: &Value| action["node"] == "office";
+    assert!(
+        get(&scene.cluster.sites[OFFICE], "/v1/actions")["actions"].as_array().expect("a list").iter().any(at_office)
+    );
+}
+
+#[test]
+fn a_block_also_grows_from_one_incident_to_the_next() {
+    if !namespaces::enter() {
+        return;
+    }
+    let scene = Scene::start(ALLOWED, json!({}));
+    let site = &scene.cluster.sites[HOST];
+    let step = "action: {verb: block, target: 192.0.2.7, for: 1s, level: automatic, sites: web-1}";
+    activate(site, "workflows/w", &format!("name: W\nconditions: ['kind:=attack']\nworkflow:\n- {step}"));
+    let mut expected = Vec::new();
+    for seconds in [1, 2] {
+        let alerts = json!([{"labels": {"alertname": format!("attack-{seconds}"), "kind": "attack"}}]);
+        let sent = site.client().post("/api/v2/alerts", &[], alerts.to_string().as_bytes()).expect("reachable");
+        assert_eq!(sent.status, 200);
+        expected.push(format!("block 192.0.2.7 for {seconds}s"));
+        scene.wait_expired(&expected);
+    }
+}
+
+#[test]
+fn what_the_rate_limit_holds_back_is_announced_and_follows() {
+    if !namespaces::enter() {
+        return;
+    }
+    let ana = Receiver::start();
+    let settings = json!({"alerts": {"url": "https://vigil.example", "receivers": {"ana": {"webhook": ana.url}}}});
+    let scene =
+        Scene::defended(&format!("{ALLOWED}\nrate_limit: {{actions: 10, per: 5s}}"), settings, &workflow("web-1"));
+    (1..=25).for_each(|number| guess("root", &format!("198.51.100.{number}")));
+    let host = &scene.cluster.sites[HOST];
+    host.wait_equal(Some(25), |site| get(site, "/v1/actions?state=expired")["actions"].as_array().map(Vec::len));
+    assert!(ana.got().iter().any(|message| message.to_string().contains("https://vigil.example/actions")));
+}
+
+#[test]
+fn the_person_who_starts_a_workflow_approves_only_if_the_host_allows_it() {
+    if !namespaces::enter() {
+        return;
+    }
+    let scene = Scene::start("actions: {block: {level: approve}}", json!({}));
+    let site = &scene.cluster.sites[HOST];
+    activate(site, "workflows/w", "name: W\nconditions: ['rule:=none']\nworkflow:\n- action: block 192.0.2.7");
+    let url = &site.node().url;
+    std::fs::write("/run/token", vigil(&format!("token create ana --role admin --url {url}")).ends(0, ""))
+        .expect("written");
+    let as_ana = |command: &str| vigil(&format!("{command} --url {url} --token-file token"));
+    for (count, code, answer) in [(1, 1, "cannot approve"), (2, 0, "1 of 2")] {
+        as_ana("workflows run w").ends(0, "");
+        namespaces::eventually(|| as_ana("act").out.matches("0 of 2").count() == count);
+        let listed: Value = serde_json::from_str(&as_ana("act --json").out).expect("JSON");
+        as_ana(&format!("act approve {} --key ana.key -y", listed["actions"][0]["id"].as_str().expect("an id")))
+            .ends(code, answer);
+        if count == 1 {
+            namespaces::shell("echo '  starter_may_approve: true' >>/etc/vigil/executor.yaml");
+        }
+    }
+}
+
+#[test]
+fn an_erasure_says_that_the_block_stays() {
+    if !namespaces::enter() {
+        return;
+    }
+    let scene = Scene::start("actions: {block: {level: automatic}}", json!({}));
+    scene.act(HOST, "request block 192.0.2.7").ends(0, "active");
+    let url = &scene.cluster.sites[HOST].node().url;
+    vigil(&format!(
+        "privacy erase --class audit --where action.target:=192.0.2.7 --reason asked --dry-run --url {url}"
+    ))
+    .ends(0, "stay in force");
+}
