@@ -40,7 +40,8 @@ test('a new schedule is overridden by dragging and by keyboard, and shifts are s
   await field(page, 'First turn begins').fill('2024-06-03T09:00');
   await screenshot(page, 'schedule-new');
   await submit(page, 'Create');
-  await expect(page.getByRole('row', { name: 'primary' })).toContainText('Covered');
+  // Neither of them has a contact method.
+  await expect(page.getByRole('row', { name: 'primary' })).toContainText('Not covered');
 
   await click(page, 'Swap shifts');
   await field(page, 'First person').selectOption('ana');

@@ -8,11 +8,14 @@
 
   const STATES = {
     delivered: { tone: 'good', label: 'Delivered' },
+    accepted: { tone: 'neutral', label: 'Accepted' },
+    lost: { tone: 'bad', label: 'Not delivered' },
     failed: { tone: 'bad', label: 'Not delivered' },
     waiting: { tone: 'warn', label: 'Waiting' },
   } as const;
 
   function detail({ started, delivered, failure, node }: Delivery): string {
+    if (delivered && failure) return 'the provider accepted it, but it reached no one';
     if (delivered) return `in ${formatDuration(Date.parse(delivered) - Date.parse(started))}, by ${node}`;
     if (!failure) return `sent by ${node}, not confirmed`;
     const reason = [failure.refused && 'rejected', failure.error].filter(Boolean).join(': ') || 'no response';

@@ -16,6 +16,7 @@
   let form = $state({ matchers: '', duration: '', start: '', comment: '' });
   let ofRule = $state('');
   let isForRule = $state(false);
+  let runsWorkflows = $state(false);
 
   const typed = $derived(form.matchers.split('\n').flatMap((line) => line.trim() || []));
   const tests = $derived(isForRule ? [ofRule, ...typed] : typed);
@@ -26,6 +27,7 @@
     ofRule = matchers.find((each) => each.startsWith('rule="')) ?? '';
     isForRule = ofRule !== '';
     form = { matchers: matchers.filter((each) => each !== ofRule).join('\n'), duration: '2h', start: '', comment };
+    runsWorkflows = false;
     create.reset();
     open = true;
   }
@@ -37,7 +39,12 @@
   }
 
   const create = action(async () => {
-    const silence = await api.post<Silence>('/v1/silences', { tests, comment: form.comment, ...period() });
+    const silence = await api.post<Silence>('/v1/silences', {
+      tests,
+      comment: form.comment,
+      run_workflows: runsWorkflows,
+      ...period(),
+    });
     open = false;
     toast(`Silence created. ${silence.warning ?? `It ends ${formatZoned(silence.until, 'datetime')}`}.`);
     onchange();
@@ -67,6 +74,12 @@
     <Field label="Duration" bind:value={form.duration} options={DURATIONS} />
     <Field label="Start ({zoneName()}, optional)" type="datetime-local" bind:value={form.start} />
   </div>
+  <Checkbox label="Keep running workflows" bind:checked={runsWorkflows} />
+  <p class="note">
+    {runsWorkflows
+      ? 'Nobody is notified, but workflows still block attackers and open tickets.'
+      : 'Nobody is notified, and no workflow blocks an attacker or opens a ticket.'}
+  </p>
   <Field label="Reason" bind:value={form.comment} required hint="Others see it with your name." />
 </Dialog>
 

@@ -5,7 +5,7 @@ export type Delivery = {
   receiver: string;
   /** The receiver that this one stands in for. */
   fallbackFor?: string;
-  state: 'delivered' | 'failed' | 'waiting';
+  state: 'delivered' | 'accepted' | 'lost' | 'failed' | 'waiting';
   node: string;
   started: string;
   delivered?: string;
@@ -78,11 +78,12 @@ export function buildTimeline(moments: Moment[], evidence: keyof typeof WORDS = 
       const key = `${moment.notice} ${moment.about}`;
       const known = deliveries.get(key);
       // Both sides of a partition may deliver the same notification.
-      const isSecond = what === 'told' && known?.state === 'delivered' && known.node !== moment.by;
+      const isSecond = what === 'told' && known?.delivered !== undefined && known.node !== moment.by;
       const delivery = known && !isSecond ? known : startDelivery(moment);
       deliveries.set(key, delivery);
-      if (delivery.state === 'delivered') continue;
-      if (what === 'told') Object.assign(delivery, { state: 'delivered', delivered: at, node: moment.by });
+      if (delivery.delivered) continue;
+      if (what === 'told')
+        Object.assign(delivery, { state: outcome(moment), delivered: at, failure: moment.failed, node: moment.by });
       else if (moment.failed) Object.assign(delivery, { state: 'failed', failure: moment.failed, node: moment.by });
     } else if (what === 'began') {
       entries.push({ at, title: 'Detected', mark: 'bad', text: words.began });
@@ -94,6 +95,11 @@ export function buildTimeline(moments: Moment[], evidence: keyof typeof WORDS = 
     }
   }
   return entries;
+}
+
+function outcome({ failed, unconfirmed }: Moment): Delivery['state'] {
+  if (failed) return 'lost';
+  return unconfirmed ? 'accepted' : 'delivered';
 }
 
 function notificationTitle({ status, repeat }: Moment): string {

@@ -5,7 +5,10 @@ export type Target = { kind: string; name: string };
 export type Step = { targets: Target[]; wait: string };
 export type Policy = { name: string; description: string; steps: Step[]; repeat: string; lastResort: Target[] };
 
-type StoredStep = Partial<Record<(typeof TARGET_KINDS)[number], string | string[]>> & { escalate_after?: string };
+type StoredStep = Partial<Record<(typeof TARGET_KINDS)[number], string | string[]>> & {
+  next_step_after?: string;
+  escalate_after?: string;
+};
 export type StoredPolicy = {
   name?: string;
   description?: string;
@@ -30,7 +33,10 @@ const targetsOf = (step: StoredStep): Target[] =>
 export const fromContent = (content: StoredPolicy): Policy => ({
   name: content.name ?? '',
   description: content.description ?? '',
-  steps: content.steps.map((step) => ({ targets: targetsOf(step), wait: step.escalate_after ?? '15m' })),
+  steps: content.steps.map((step) => ({
+    targets: targetsOf(step),
+    wait: step.next_step_after ?? step.escalate_after ?? '15m',
+  })),
   repeat: String(content.repeat ?? 0),
   lastResort: targetsOf(content.last_resort),
 });
@@ -52,6 +58,7 @@ export function toYaml(policy: Policy): string {
   if (policy.description) lines.push(field('description', policy.description));
   lines.push('steps:');
   for (const { targets, wait } of policy.steps) {
+    // Members of an earlier release know only this name.
     lines.push(`  - ${[...targetLines(targets), field('escalate_after', wait.trim())].join('\n    ')}`);
   }
   lines.push(field('repeat', Number(policy.repeat)));

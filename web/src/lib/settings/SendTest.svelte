@@ -28,9 +28,13 @@
   </button>
   <div role="status">
     {#if send.busy}Sending…{/if}
-    {#each deliveries as { channel, error }, at (at)}
+    {#each deliveries as { channel, error, unconfirmed }, at (at)}
       <p>
-        <Status tone={error ? 'bad' : 'good'}>{error ? 'Not delivered' : 'Delivered'}</Status>
+        {#if unconfirmed}<Status tone="neutral">Accepted, not confirmed</Status>{:else}<Status
+            tone={error ? 'bad' : 'good'}
+          >
+            {error ? 'Not delivered' : 'Delivered'}
+          </Status>{/if}
         {channel}{error ? `: ${error}` : ''}
       </p>
     {/each}

@@ -4,6 +4,7 @@
   import { resource } from '$lib/api/resource.svelte';
   import type { ScheduleImported } from '$lib/api/types';
   import { href, navigate } from '$lib/nav';
+  import DrillDialog from '$lib/paging/DrillDialog.svelte';
   import { listSchedules, names } from '$lib/schedules/api';
   import CreateDialog from '$lib/schedules/CreateDialog.svelte';
   import FeedDialog from '$lib/schedules/FeedDialog.svelte';
@@ -17,7 +18,7 @@
   const schedules = resource(listSchedules, { live: ['documents'], everyMs: 15_000 });
   const shownId = $derived(page.url.searchParams.get('schedule') ?? schedules.data?.at(0)?.id);
   const shown = $derived(schedules.data?.find(({ id }) => id === shownId));
-  let dialog = $state<'create' | 'import' | 'feed'>();
+  let dialog = $state<'create' | 'import' | 'feed' | 'drill'>();
   let lastChange = $state.raw<{ id: string; warnings: string[] }>();
   const onclose = () => (dialog = undefined);
 
@@ -37,6 +38,7 @@
   {#snippet actions()}
     {#if schedules.data?.length}<button class="button" onclick={() => (dialog = 'feed')}>Calendar feed</button>{/if}
     {#if session.can('operateAll')}
+      <button class="button" onclick={() => (dialog = 'drill')}>Fire drill</button>
       <button class="button" onclick={() => (dialog = 'import')}>Import</button>
       <button class="button primary" onclick={() => (dialog = 'create')}>New schedule</button>
     {/if}
@@ -51,7 +53,7 @@
             {rows}
             key={({ id }) => id}
           >
-            {#snippet row({ id, name, on_call, next, gap, expect_gaps, conflicts, error })}
+            {#snippet row({ id, name, on_call, next, gap, expect_gaps, unreachable, conflicts, error })}
               <td><a class="link" href={href('/oncall', { schedule: id })} aria-current={id === shownId}>{name}</a></td>
               <td><strong>{names(on_call)}</strong></td>
               <td>
@@ -60,6 +62,9 @@
               <td>
                 {#if error}
                   <Status tone="bad">Cannot be used</Status>
+                {:else if unreachable?.length && (!gap || expect_gaps)}
+                  <Status tone="bad">Not covered</Status>
+                  {#each unreachable as reason (reason)}<div class="note">{reason.replaceAll('`', '')}</div>{/each}
                 {:else if gap}
                   <Status tone={expect_gaps ? 'neutral' : 'bad'}>
                     Gap {#if on_call.length}<Time value={gap.from} format="ago" />{:else}now{/if}
@@ -88,6 +93,7 @@
   </Loaded>
 </Page>
 
+{#if dialog === 'drill'}<DrillDialog {onclose} />{/if}
 {#if dialog === 'create'}<CreateDialog ondone={created} {onclose} />{/if}
 {#if dialog === 'import'}<ImportDialog ondone={created} {onclose} />{/if}
 {#if dialog === 'feed'}<FeedDialog {onclose} />{/if}

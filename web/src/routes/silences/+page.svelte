@@ -42,6 +42,7 @@
       </td>
       <td>
         <Time value={silence.until} />
+        {#if silence.run_workflows}<div class="note">Workflows keep running</div>{/if}
         {#if silence.expired_by}<div class="note">Ended by {silence.expired_by}</div>{/if}
       </td>
       {#if canEdit}
