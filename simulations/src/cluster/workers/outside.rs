@@ -2,13 +2,15 @@
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use vigil_forwarding::{Event, Message, Reply, SendError, Target};
-use vigil_model::{EventId, IncidentId};
+use vigil_model::{EventId, IncidentId, NodeId};
 use vigil_query::Query;
 use vigil_respond::channel::Request;
-use vigil_respond::{Notice, Outcome};
-use vigil_workflows::steps::{ActionOrder, NoResponse, Response, Rows, Services, StepError};
+use vigil_respond::{Labels, Notice, Outcome};
+use vigil_workflows::Subject;
+use vigil_workflows::steps::{ActionOrder, NoResponse, Response, Rows, Services, Site, StepError};
 
 use crate::cluster::Cluster;
 use crate::world::MS;
@@ -92,11 +94,23 @@ impl Services for Hook {
         }
     }
 
-    fn notify(&self, _: &str, _: Notice, _: Option<&str>) -> Outcome {
+    fn notify(&self, _: &str, _: Notice, _: Option<&str>) -> (Option<String>, Outcome) {
         unreachable!("{ONLY_HOOKS}")
     }
 
     fn refer(&self, _: IncidentId, _: &str) -> Result<(), StepError> {
+        unreachable!("{ONLY_HOOKS}")
+    }
+
+    fn start_drill(&self, _: String, _: Labels, _: Duration) -> Result<IncidentId, StepError> {
+        unreachable!("{ONLY_HOOKS}")
+    }
+
+    fn members_at(&self, _: &[Site], _: &Subject) -> Result<Vec<NodeId>, StepError> {
+        unreachable!("{ONLY_HOOKS}")
+    }
+
+    fn has_restricted_author(&self, _: &Subject) -> bool {
         unreachable!("{ONLY_HOOKS}")
     }
 

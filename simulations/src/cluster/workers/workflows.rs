@@ -46,7 +46,7 @@ impl Driver {
         for (job, report) in self.performed.drain(..) {
             self.engine.finish(&job, report, now);
         }
-        let sightings = notifier.incidents(now).iter().map(|it| Sighting::of(it, notifier.settings(), now)).collect();
+        let sightings = notifier.incidents(now).iter().map(|it| Sighting::of(it, notifier, now)).collect();
         let situation = Situation {
             now,
             peers,
@@ -56,6 +56,7 @@ impl Driver {
             crossed: &BTreeSet::new(),
             action_result: &|_, _| None,
             action_node: &|_| None,
+            action_lapse: &|_| None,
         };
         self.engine.decide(&mut self.runs, &situation)
     }
