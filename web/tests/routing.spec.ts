@@ -92,7 +92,7 @@ test('a reader sets and tests their own contacts', async ({ page, nodes }) => {
 
   await page.getByRole('button', { name: 'Send test to ana' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Send test' }).click();
-  await expect(page.getByText('Delivered', { exact: true })).toBeVisible();
+  await expect(page.getByText(/^Accepted/)).toBeVisible();
   expect(received).toContain('15550123');
   await page.reload();
   await expect(page.getByLabel('Low')).toHaveValue('none');
