@@ -60,7 +60,7 @@ fn simultaneous_overrides_all_count_and_outlast_a_large_import() {
 
 #[test]
 fn a_gap_is_reported_when_it_is_made_and_by_doctor() {
-    let cluster = Cluster::start(1);
+    let cluster = Cluster::with_settings(&[("a", "alerts: {receivers: {ana: {webhook: 'http://127.0.0.1:1'}}}")]);
     let site = &cluster.sites[0];
     let doctor = || String::from_utf8_lossy(&vigil(site, "doctor").stdout).into_owned();
     site.put(DOCUMENT, &json!({ "text": ROTA }));
