@@ -126,7 +126,7 @@ fn two_members_share_one_run_whose_content_can_be_erased() {
     assert!(vigil(a, &["alerts", "show", incident["id"].as_str().expect("an id")]).contains("Report: webhook done"));
 
     // No record of the run has this field.
-    vigil(a, &["privacy", "erase", "--where", "host:zebra", "--reason", "a test", "--yes"]);
+    vigil(a, &["privacy", "erase", "--where", "host:zebra", "--reason", "a test", "--yes", "--wait"]);
     for site in [a, b] {
         site.wait("it is erased", |site| !get(site, &format!("/v1/workflows/runs/{id}")).to_string().contains("zebra"));
         assert_eq!(run_in(site, "report", "succeeded"), id);
