@@ -116,3 +116,19 @@ fn the_documents_that_a_joining_node_leaves_behind_can_be_imported() {
     std::fs::remove_file(file).expect("it exists");
     cluster.sites[0].wait("it is replicated", |site| get(site, SEARCH)["state"] == "saved");
 }
+
+#[test]
+fn an_import_does_not_replace_a_version_that_its_author_has_not_seen() {
+    let cluster = Cluster::start(1);
+    let site = &cluster.sites[0];
+    let import = |title: &str, bases: Value| {
+        let content = json!({"title": title, "id": "root", "query": "root", "window": "1m", "when": "count > 0"});
+        let text = json!({"id": "root", "content": content.to_string()}).to_string();
+        site.post("/v1/documents/rules", &json!({"text": text, "bases": bases}).to_string())
+    };
+    let (status, body) = import("First", json!({}));
+    assert_eq!(status, 200, "{body}");
+    let seen = json!({"root": get(site, RULE)["base"]});
+    assert_eq!([import("Theirs", seen.clone()).0, import("Mine", seen).0], [200, 409]);
+    assert_eq!(get(site, RULE)["title"], "Theirs");
+}

@@ -99,4 +99,8 @@ test('a reader sets and tests their own contacts', async ({ page, nodes }) => {
   await expect(page.getByLabel('Until')).toHaveValue('07:00');
   await expectAccessible(page);
   await screenshot(page, 'contacts');
+
+  await node.api('PUT', '/v1/oncall/contacts/ana', { methods: [{ via: 'sms', address: '+15550124' }] });
+  await page.getByRole('button', { name: 'Save contacts' }).click();
+  await expect(page.getByText(/changed these contacts meanwhile/)).toBeVisible();
 });

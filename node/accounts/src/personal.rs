@@ -7,7 +7,8 @@
 //! The document `PERSON.TOPIC`, of kind `personal`, has changes
 //! `{"order": nanoseconds, "location": [event id, key id, salt] or null}`. The highest order is current; the latest
 //! record breaks ties. A person exists once there is a document with the topic `profile`. If the author of a current
-//! value is no longer a member, a member that can read the value writes a copy with the same order.
+//! value is no longer a member, a member that can read the value writes a copy with the same order. An edit also has
+//! `"seen"`, the highest order of each author that its writer knew of, by which concurrent edits are detected.
 //!
 //! Values that belong to no user, such as shared searches, have the owner [`CLUSTER`] and documents of kind
 //! `shared-data`. Every release takes a document of kind `personal` as the sign that signing in is required.
@@ -16,6 +17,8 @@
 //! (JSON, at most 32 KiB) encrypted with AES-256-GCM and encoded as Base64. The nonce is all zeros and the associated
 //! data is the person's id ‖ the topic. The key is *derive*(store key, 32-byte salt), where *derive*(k, s) is BLAKE3
 //! keyed with (BLAKE3 keyed with k over s) over 28 zero bytes.
+
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use vigil_crdt::control::{Authorship, Change, DocumentHistory, DocumentsOfKind};
@@ -67,6 +70,8 @@ pub struct Pointer {
 struct Text {
     order: i64,
     location: Option<(String, String, String)>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    seen: Option<Vec<i64>>,
 }
 
 impl Pointer {
@@ -107,6 +112,23 @@ impl Topic<'_> {
     /// Returns the location of the current version.
     pub fn location(&self) -> Option<Location> {
         self.current()?.location
+    }
+
+    /// Whether the current version has replaced one that its author did not know of.
+    pub fn has_lost_edit(&self) -> bool {
+        let texts = self.written.changes().filter_map(|(_, bytes)| serde_json::from_slice::<Text>(bytes).ok());
+        let Some(Text { order, seen: Some(seen), .. }) = texts.max_by_key(|text| text.order) else { return false };
+        self.latest_orders().iter().any(|latest| *latest != order && !seen.contains(latest))
+    }
+
+    /// Returns the highest order of each author.
+    fn latest_orders(&self) -> Vec<i64> {
+        let mut by_author = BTreeMap::new();
+        for version in self.versions() {
+            let latest = by_author.entry(version.authorship.by).or_insert(i64::MIN);
+            *latest = version.order.0.max(*latest);
+        }
+        by_author.into_values().collect()
     }
 }
 
@@ -157,10 +179,33 @@ pub fn event_of_erased_owner(documents: &DocumentsOfKind, change: &Change) -> Op
     event.parse::<EventId>().ok().filter(|event| event.class == Class::Audit)
 }
 
-/// Returns the change that adds a version.
+/// Returns the change that replaces all versions among `documents`.
+pub fn edit(
+    documents: &DocumentsOfKind,
+    owner: PersonId,
+    name: &str,
+    now: Timestamp,
+    location: Option<Location>,
+) -> Change {
+    let seen = topic(documents, owner, name).map(|topic| topic.latest_orders()).unwrap_or_default();
+    let order = seen.iter().map(|order| Timestamp(order.saturating_add(1))).fold(now, Ord::max);
+    change(owner, name, order, location, Some(seen))
+}
+
+/// Returns the change that adds a version with a given order.
 pub fn point(owner: PersonId, topic: &str, order: Timestamp, location: Option<Location>) -> Change {
+    change(owner, topic, order, location, None)
+}
+
+fn change(
+    owner: PersonId,
+    topic: &str,
+    order: Timestamp,
+    location: Option<Location>,
+    seen: Option<Vec<i64>>,
+) -> Change {
     let location = location.map(|at| (at.event.to_string(), at.key.to_hex(), at.salt.to_hex()));
-    let bytes = serde_json::to_vec(&Text { order: order.0, location }).expect("texts and a number are JSON");
+    let bytes = serde_json::to_vec(&Text { order: order.0, location, seen }).expect("texts and a number are JSON");
     Change { document: format!("{owner}.{topic}"), bytes: bytes.into() }
 }
 

@@ -1,7 +1,7 @@
 //! Tests that a user is paged through their contacts, and that these stay private and erasable.
 
 use serde_json::{Value, json};
-use vigil_tests::Receiver;
+use vigil_tests::{Cluster, Receiver};
 
 use super::{Caller, node, wait};
 
@@ -53,4 +53,23 @@ fn a_user_is_paged_at_an_address_that_others_cannot_see_and_that_is_erased_with_
     assert_eq!(ada.refusal("GET", path, &Value::Null), "unknown_user");
     assert_eq!(ada.get("/v1/oncall/routing")["problems"][0]["id"], "night");
     wait("the name is gone", || !draft().contains("zebra") && counts()["name"] != "zebra");
+}
+
+#[test]
+fn an_edit_that_a_concurrent_one_replaces_is_reported_until_the_next() {
+    let mut cluster = Cluster::start(2);
+    let ada = Caller::first_admin(cluster.sites[0].node());
+    let save = |node: &_, minutes: usize| {
+        ada.at(node).ok("PUT", "/v1/oncall/contacts/me", &json!({"next_after": format!("{minutes}m")}));
+    };
+    let is_reported = |node: &_| ada.at(node).get("/v1/oncall/routing").to_string().contains("two nodes at once");
+    wait("the session has arrived", || ada.at(cluster.sites[1].node()).is_signed_in());
+    cluster.each_alone(|index, site| {
+        save(site.node(), index + 1);
+        save(site.node(), index + 3);
+        assert!(!is_reported(site.node()));
+    });
+    wait("both report it", || cluster.sites.iter().all(|site| is_reported(site.node())));
+    save(cluster.sites[0].node(), 5);
+    wait("it is settled", || cluster.sites.iter().all(|site| !is_reported(site.node())));
 }

@@ -22,6 +22,8 @@ pub struct Account {
     pub is_external: bool,
     pub groups: Vec<String>,
     pub contacts: Contacts,
+    /// The contacts were edited on two nodes at once, and only the later edit counts.
+    pub has_lost_edit: bool,
 }
 
 /// A group of users.
@@ -107,6 +109,10 @@ impl Routing {
     fn add_account(&mut self, account: &Account, providers: &BTreeMap<String, String>) -> Person {
         if account.is_disabled {
             return Person::with_channels(&account.id, &account.name, Vec::new());
+        }
+        if account.has_lost_edit {
+            let why = "edited on two nodes at once, and only the later edit counts; check them and save them again";
+            self.report(Part::Contacts, &account.name, [why.to_owned()]);
         }
         let mut contacts = account.contacts.clone();
         if contacts.methods.is_empty() {

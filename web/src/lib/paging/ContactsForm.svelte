@@ -38,10 +38,16 @@
   const used = $derived(form.methods.map(({ via }) => via));
   const unused = $derived(providers.filter((via) => !used.includes(via)));
 
+  /** The contacts that the form's changes are based on. */
+  let base = untrack(() => stored);
+
   const save = action(async () => {
+    if (JSON.stringify(await api.get(contactsRoute(user))) !== JSON.stringify(base)) {
+      throw new Error('Somebody has changed these contacts meanwhile. Reload the page to see the change.');
+    }
     const { quiet } = form;
     const ordered = Object.entries(form.order).filter(([, text]) => text.trim());
-    await api.put(contactsRoute(user), {
+    base = await api.put<Api.Contacts>(contactsRoute(user), {
       methods: form.methods.map(({ via, address }) => ({ via, address: address.trim() })),
       order: Object.fromEntries(ordered.map(([name, text]) => [name, text.trim() === NONE ? [] : words(text)])),
       next_after: form.nextAfter,

@@ -104,7 +104,8 @@ impl Source {
         let is_restricted = control.is_restricted(&self.members.me());
         let is_withheld = |person: &Person| is_restricted && person.profile.is_none();
         for person in directory.people().filter(|person| !person.erased && !is_withheld(person)) {
-            let location = personal::topic(&pointers, person.id, CONTACTS_TOPIC).and_then(|topic| topic.location());
+            let topic = personal::topic(&pointers, person.id, CONTACTS_TOPIC);
+            let location = topic.and_then(|topic| topic.location());
             let event = location.map(|at| at.event).filter(|event| !control.erasures().contains(event));
             let contacts = event.and_then(|event| match known.remove(&person.id) {
                 Some(last) if last.0 == event => Some(last),
@@ -126,6 +127,7 @@ impl Source {
                 is_external: profile.external.is_some(),
                 groups: groups.map(|group| group.settings.name.clone()).collect(),
                 contacts: contacts.map(|(_, contacts)| contacts).unwrap_or_default(),
+                has_lost_edit: topic.is_some_and(|topic| topic.has_lost_edit()),
             };
             ranked.push((rank, account));
         }

@@ -13,7 +13,7 @@ use vigil_backend::{ClusterFailure, FailureKind, fail, restricted_member};
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Change, Control, Op};
 use vigil_model::cipher::Key;
-use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, RequestId, Timestamp, Value};
+use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, RequestId, Value};
 
 use crate::base::clock;
 use crate::base::cluster::identity::{self, Identity};
@@ -117,13 +117,12 @@ impl Store {
         let documents = self.members.snapshot().documents().of_kind(personal::kind_of(owner));
         let documents = &documents;
         let changes = futures::stream::iter(entries).map(|(topic, value): Entry| async move {
-            let latest = personal::topic(documents, owner, &topic).and_then(|topic| topic.versions().max());
-            let order = clock::now().max(latest.map_or(Timestamp::MIN, |it| Timestamp(it.order.0.saturating_add(1))));
+            let now = clock::now();
             let location = match value {
                 Some(value) => Some(self.put(owner, &topic, &value).await?),
                 None => None,
             };
-            Ok::<_, ClusterFailure>(personal::point(owner, &topic, order, location))
+            Ok::<_, ClusterFailure>(personal::edit(documents, owner, &topic, now, location))
         });
         let changes = changes.buffered(PUTS_AT_ONCE_MAX).try_collect().await?;
         self.change(personal::kind_of(owner), changes).await
