@@ -28,7 +28,7 @@ pub struct Subject {
     pub evidence: Option<String>,
     /// The member that has received that event. An alert has none, since any member may report it.
     pub origin: Option<NodeId>,
-    /// The members that have received any of the events that the incident lists.
+    /// The members that have received any of the incident's events.
     pub authors: BTreeSet<NodeId>,
     /// The members that its assets name in a tag.
     pub asset_sites: BTreeSet<String>,
@@ -49,6 +49,11 @@ impl Subject {
             to: instant.millis(),
             ..Subject::default()
         }
+    }
+
+    /// Returns the members that have seen its events. A run of an earlier release knows only the first.
+    pub fn witnesses(&self) -> BTreeSet<NodeId> {
+        self.authors.iter().copied().chain(self.origin).collect()
     }
 
     /// Adds labels for a dry run. Some of them stand for the incident's own fields.
@@ -154,7 +159,7 @@ impl Sighting {
             count: episode.count,
             evidence: episode.evidence.first().map(ToString::to_string),
             origin: events.first().map(|event| event.log.node),
-            authors: events.iter().map(|event| event.log.node).collect(),
+            authors: events.iter().map(|event| event.log.node).chain(case.authors.iter().copied()).collect(),
             asset_sites: tags.filter_map(|tag| tag.strip_prefix(SITE_TAG)).map(str::to_owned).collect(),
             last_resolved: incident.restarted.map(Timestamp::millis),
             is_repetition: false,

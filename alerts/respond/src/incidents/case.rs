@@ -3,6 +3,7 @@
 //! An incident about a member ends ten seconds after the problem does; one about a removed member ends after an hour.
 //! After a fast clock is corrected, its incident lasts for as long as the clock was ahead.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use vigil_anomaly::Chart;
@@ -256,6 +257,8 @@ pub struct Case {
     pub chart: Option<Arc<Chart>>,
     /// The node that all of its evidence comes from. Detection works that out only for restricted members.
     pub sole_site: Option<NodeId>,
+    /// The nodes that have received its events, if there are more events than the episode lists.
+    pub authors: BTreeSet<NodeId>,
 }
 
 /// Whether a case has the labels of its events.
@@ -358,6 +361,7 @@ impl Case {
             alert: None,
             chart: None,
             sole_site: None,
+            authors: BTreeSet::new(),
         }
     }
 

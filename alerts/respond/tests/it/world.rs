@@ -114,7 +114,7 @@ enum Event {
     Wake(usize),
     Write(usize, u64, Action),
     Record(usize, usize, Recorded),
-    Case(usize, usize, Case),
+    Case(usize, usize, Box<Case>),
     Arrive(usize, u64, String, NoticeId, Box<Notice>),
     Answer(usize, u64, NoticeId, Outcome),
     Round,
@@ -183,8 +183,8 @@ impl World {
 
     /// Gives a node evidence, which it sends to its reachable peers.
     pub(crate) fn see(&mut self, place: usize, case: Case) {
-        self.spread(place, |to, from| Event::Case(to, from, case.clone()));
-        self.happen(Event::Case(place, place, case));
+        self.spread(place, |to, from| Event::Case(to, from, Box::new(case.clone())));
+        self.happen(Event::Case(place, place, Box::new(case)));
     }
 
     /// Performs a user's action on a node.
@@ -296,7 +296,7 @@ impl World {
                     self.feed(to, Input::Action(recorded));
                 }
             }
-            Event::Case(to, from, case) if to == from || self.are_connected(to, from) => self.hold(to, case),
+            Event::Case(to, from, case) if to == from || self.are_connected(to, from) => self.hold(to, *case),
             Event::Record(..) | Event::Case(..) => {}
             Event::Arrive(place, life, receiver, id, notice) => self.arrive(place, life, receiver, id, *notice),
             Event::Answer(place, life, id, outcome) if life == self.nodes[place].life => {
@@ -428,7 +428,7 @@ impl World {
         }
         for case in cases {
             let delay = self.delay();
-            self.push(delay, Event::Case(to, from, case));
+            self.push(delay, Event::Case(to, from, Box::new(case)));
         }
     }
 

@@ -1,5 +1,6 @@
 //! What a workflow does about an incident that goes on, reopens or is over at once.
 
+use vigil_actions::Level;
 use vigil_workflows::Attention;
 use vigil_workflows::runs::Ending;
 
@@ -37,6 +38,29 @@ fn a_repetition_does_not_pass_a_wait_that_is_not_over() {
     world.incident.subject.to = world.now().millis();
     world.pass(90);
     assert_eq!(world.outside.count("block"), 2);
+}
+
+#[test]
+fn a_block_whose_condition_comes_to_hold_later_is_requested_then() {
+    let mut world =
+        with_steps(0, &["query: '* | stats count()'", &format!("{{{BLOCK}, if: 'steps.query.value:>100'}}")]);
+    for (extra_hits, blocks) in [(0, 0), (200, 1)] {
+        world.pass(400);
+        world.outside.extra_hits = extra_hits;
+        world.incident.subject.to = world.now().millis();
+        world.pass(30);
+        assert_eq!(world.outside.count("block"), blocks);
+    }
+}
+
+#[test]
+fn the_evidence_of_a_restricted_member_blocks_nobody_without_approval() {
+    for (is_restricted, level) in [(false, Level::Automatic), (true, Level::Approve)] {
+        let mut world = World::alone(&[&BLOCK.replace("node: a", "node: a, level: automatic")]);
+        world.outside.has_restricted_author = is_restricted;
+        world.pass(30);
+        assert_eq!(world.outside.level.get(), Some(level));
+    }
 }
 
 #[test]

@@ -41,6 +41,11 @@ pub(crate) struct Outside {
     hung_at: Cell<Option<i64>>,
     /// Further milliseconds after which a search finds a new ticket.
     pub(crate) extra_lag: i64,
+    /// What a query counts beyond its usual 12 hits.
+    pub(crate) extra_hits: u64,
+    pub(crate) has_restricted_author: bool,
+    /// The level of the last requested action.
+    pub(crate) level: Cell<Option<vigil_actions::Level>>,
     /// The time, URL and body of what was posted.
     posted: RefCell<Vec<(i64, String, Value)>>,
 }
@@ -132,7 +137,7 @@ impl Services for Outside {
     }
 
     fn has_restricted_author(&self, _: &Subject) -> bool {
-        false
+        self.has_restricted_author
     }
 
     fn members_at(&self, _: &[Site], _: &Subject) -> Result<Vec<NodeId>, StepError> {
@@ -144,7 +149,7 @@ impl Services for Outside {
     }
 
     fn query(&self, _: Query, _: usize) -> Result<Rows, StepError> {
-        Ok(Rows { rows: vec![json!({ "hits": 12 })], caveat: None })
+        Ok(Rows { rows: vec![json!({ "hits": 12 + self.extra_hits })], caveat: None })
     }
 
     fn weekly_report(&self) -> Result<Notice, StepError> {
@@ -156,6 +161,7 @@ impl Services for Outside {
     }
 
     fn request_action(&self, order: ActionOrder) -> Result<String, StepError> {
+        self.level.set(Some(order.level));
         if order.level > vigil_actions::Level::Simulate {
             self.note(format!("{} {}", order.verb, order.target));
         }

@@ -182,7 +182,7 @@ impl EpisodeBuilder {
     pub(super) fn attribute(&self, revision: &mut Revision, control: &Control) -> Option<NodeId> {
         let is_trusted = |event: &EventId| control.is_trusted(&event.log, event.seq);
         let site = revision.episode.evidence.first().filter(|event| !is_trusted(event))?.log.node;
-        let held = self.windows.first_events(&revision.episode).or_else(|| self.correlator.first_events(revision));
+        let held = self.first_events(revision);
         let evidence = &mut revision.episode.evidence;
         let known: Vec<EventId> =
             evidence.iter().chain(held.iter().flat_map(|first| first.values())).copied().collect();
@@ -193,6 +193,18 @@ impl EpisodeBuilder {
         }
         let is_all_known = held.is_some() && !revision.at_least;
         (is_all_known && known.iter().all(|event| event.log.node == site)).then_some(site)
+    }
+
+    /// Returns the nodes that have received the events of an episode, unless it lists all events itself.
+    pub(super) fn authors(&self, revision: &Revision) -> BTreeSet<NodeId> {
+        if revision.episode.count <= revision.episode.evidence.len() as u64 {
+            return BTreeSet::new();
+        }
+        self.first_events(revision).unwrap_or_default().into_keys().collect()
+    }
+
+    fn first_events(&self, revision: &Revision) -> Option<BTreeMap<NodeId, EventId>> {
+        self.windows.first_events(&revision.episode).or_else(|| self.correlator.first_events(revision))
     }
 
     /// Returns how the incident of an episode ends.

@@ -301,6 +301,7 @@ impl Detector {
         let look_up = context.evidence.lookups();
         let case = |mut revision: Revision| {
             let sole_site = episode_builder.attribute(&mut revision, &control);
+            let authors = episode_builder.authors(&revision);
             let Revision { episode, late, at_least } = revision;
             let rule = episode_builder.rule(&episode.rule);
             let labels = labels(&episode, rule, &look_up, control.erasures(), &context.members);
@@ -326,6 +327,7 @@ impl Detector {
                 ending,
                 lifecycle: episode_builder.lifecycle(&episode),
                 sole_site,
+                authors,
                 chart: observation.map(|observation| observation.chart.into()),
                 labelling: labels.labelling,
                 literal_labels: labels.literal,

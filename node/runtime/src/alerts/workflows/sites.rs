@@ -13,7 +13,7 @@ impl Workflows {
     pub(super) fn members_at(&self, sites: &[Site], subject: &Subject) -> Result<Vec<NodeId>, StepError> {
         let members = &self.uses.incidents.members;
         let control = members.snapshot();
-        let authors: BTreeSet<NodeId> = subject.authors.iter().copied().chain(subject.origin).collect();
+        let authors = subject.witnesses();
         let named = |name: &String| members.named(name).map(|member| member.node).map_err(step_error);
         let mut found = BTreeSet::new();
         for site in sites {
@@ -37,7 +37,7 @@ impl Workflows {
 
     pub(super) fn has_restricted_author(&self, subject: &Subject) -> bool {
         let control = self.uses.incidents.members.snapshot();
-        subject.authors.iter().chain(&subject.origin).any(|author| control.is_restricted(author))
+        subject.witnesses().iter().any(|author| control.is_restricted(author))
     }
 
     fn members_of_group(&self, id: &str) -> Result<Vec<NodeId>, StepError> {
