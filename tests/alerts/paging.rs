@@ -82,6 +82,9 @@ fn what_a_provider_has_only_accepted_is_not_called_delivered() {
     activate(site, "rules/tries", RULE);
     tries(site, "web-1", 3);
     site.wait("the fallback has it", |_| has(&teams, "web-1"));
+    activate(site, "workflows/w", "name: W\nconditions: ['rule:=none']\nworkflow:\n- notify: {to: ops, title: Hello}");
+    assert!(vigil(site, "workflows run w").0);
+    site.wait("the fallback has the workflow's message too", |_| has(&teams, "Hello"));
 }
 
 #[test]

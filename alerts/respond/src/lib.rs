@@ -29,7 +29,7 @@ pub use label_matcher::{LabelMatcher, LabelMatcherError, Labels};
 pub use notice::{Notice, Status, belated};
 pub use notifier::{
     Cover, Dispatch, Drill, DrillContact, DrillResult, EXPLAINER, Effect, Envelope, HandoverNotice, HandoverRecord,
-    Handovers, Input, Inquiry, MessageKind, Mute, MuteKind, Notifier, Outcome, Reach, Shortfall, Withheld,
+    Handovers, Input, Inquiry, KeptMessage, MessageKind, Mute, MuteKind, Notifier, Outcome, Reach, Shortfall, Withheld,
     WithheldReason,
 };
 pub use settings::{Destination, GroupBy, Inhibition, Period, Receiver, Route, Settings, Times};

@@ -82,6 +82,28 @@ fn an_attacker_who_goes_on_is_blocked_for_longer_each_time_and_nobody_else_is() 
 }
 
 #[test]
+fn a_block_follows_a_long_attack_to_a_second_site() {
+    if !namespaces::enter() {
+        return;
+    }
+    let scene = Scene::start("actions: {block: {level: automatic}}", json!({}));
+    let [host, office] = &scene.cluster.sites[..] else { panic!("there are two members") };
+    let step = "action: {verb: block, target: 192.0.2.7, for: 1h, level: automatic, sites: attacked}";
+    activate(office, "workflows/w", &format!("name: W\nconditions: ['rule:=tries']\nworkflow:\n- {step}"));
+    activate(office, "rules/tries", crate::RULE);
+    host.wait("the rule is in force", |host| host.rule_set() == office.rule_set());
+    let blocks_at = |node: &str| {
+        let listed = get(host, "/v1/actions");
+        listed["actions"].as_array().into_iter().flatten().any(|action| action["node"] == node)
+    };
+    crate::tries(host, "shop", 200);
+    namespaces::eventually(|| !scene.connects("192.0.2.7"));
+    assert!(blocks_at("web-1") && !blocks_at("office"));
+    crate::tries(office, "shop", 3);
+    host.wait("the second site is asked to block", |_| blocks_at("office"));
+}
+
+#[test]
 fn a_block_also_grows_from_one_incident_to_the_next() {
     if !namespaces::enter() {
         return;
@@ -113,6 +135,23 @@ fn what_the_rate_limit_holds_back_is_announced_and_follows() {
     let host = &scene.cluster.sites[HOST];
     host.wait_equal(Some(25), |site| get(site, "/v1/actions?state=expired")["actions"].as_array().map(Vec::len));
     assert!(ana.got().iter().any(|message| message.to_string().contains("https://vigil.example/actions")));
+}
+
+#[test]
+fn the_alert_that_asks_for_an_approval_is_resolved_by_the_decision() {
+    if !namespaces::enter() {
+        return;
+    }
+    let pager = Receiver::start();
+    let settings = json!({"alerts": {"receivers": {"ana": {"pagerduty": {"key": "key", "api": pager.url}}}}});
+    let scene = Scene::start("actions: {block: {level: approve}}", settings);
+    let host = &scene.cluster.sites[HOST];
+    scene.act(HOST, "request block 192.0.2.7").ends(0, "awaiting");
+    host.wait("the approver is paged", |_| pager.got().len() == 1);
+    let id = get(host, "/v1/actions")["actions"][0]["id"].take();
+    scene.act(HOST, &format!("deny {} -m no", id.as_str().expect("an id"))).ends(0, "denied");
+    host.wait("the alert is resolved", |_| pager.got().iter().any(|event| event["event_action"] == "resolve"));
+    assert_eq!(pager.got()[0]["dedup_key"], pager.got()[1]["dedup_key"]);
 }
 
 #[test]

@@ -43,12 +43,14 @@ pub struct Reply {
     pub made_at: Option<Timestamp>,
 }
 
-/// A provider's final answer about a message that it had accepted.
+/// A provider's answer about a message that it had accepted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Receipt {
     Delivered,
     /// With the report that a callback would bring.
     Lost(Reply),
+    /// It has not left the provider yet. The report applies if it stays there.
+    Queued(Reply),
 }
 
 /// The notification that a reply is about.

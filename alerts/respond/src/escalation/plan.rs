@@ -146,24 +146,39 @@ impl Settings {
         all.filter(|channel| self.has_recipient(channel) && self.receivers[*channel].kind() != "command")
     }
 
-    /// Returns the channels that put a question to these people. If one of them cannot be reached, the receivers that
-    /// routes name for `rule` get it too.
-    pub fn channels_to_ask(&self, names: &[String], rule: &str, now: Timestamp) -> BTreeSet<String> {
-        let can_show_link = |channel: &String| self.can_page(channel) && !self.receivers[channel].is_call();
-        let channel_of = |name: &String| {
-            let pages = self.people.find(name)?.pages(Severity::High, now);
-            pages.into_iter().map(|page| page.channel).find(can_show_link)
-        };
-        let mut channels: BTreeSet<String> = names.iter().filter_map(channel_of).collect();
-        if channels.len() < names.len() {
-            let labels =
-                [("rule", rule), ("severity", Severity::High.name())].map(|(name, value)| (name.into(), value.into()));
-            let routed = self.destinations(&labels.into(), now).into_iter().filter(|to| to.muted_by.is_none());
-            channels.extend(
-                routed.filter_map(|to| self.names.get(&to.receiver?)).flatten().filter(|it| can_show_link(it)).cloned(),
-            );
+    /// Returns the channels that put a question to these people. If one of them cannot be reached, those whom routes
+    /// name for `rule` get it too.
+    pub fn channels_to_ask(&self, names: &[String], rule: &str, now: Timestamp) -> BTreeSet<&str> {
+        let channel_of = |name: &String| self.channels_for_questions(self.people.find(name)?, now).next();
+        let mut channels: BTreeSet<&str> = names.iter().filter_map(channel_of).collect();
+        if channels.len() == names.len() {
+            return channels;
+        }
+        let labels =
+            [("rule", rule), ("severity", Severity::High.name())].map(|(name, value)| (name.into(), value.into()));
+        for to in self.destinations(&labels.into(), now).into_iter().filter(|to| to.muted_by.is_none()) {
+            let mut routed = to.receiver.and_then(|name| self.names.get(&name)).cloned().unwrap_or_default();
+            if let Some(policy) = to.policy {
+                let first_step = self.plan(self.policies.get(&policy), Stage::FIRST, Severity::High, now);
+                routed.extend(first_step.pages.into_iter().map(|page| page.channel));
+            }
+            channels.extend(routed.iter().filter_map(|channel| self.able_to_show_link(channel)));
         }
         channels
+    }
+
+    /// Returns a person's channels that can carry a question now, the preferred one first.
+    pub(crate) fn channels_for_questions<'s>(
+        &'s self,
+        person: &Person,
+        now: Timestamp,
+    ) -> impl Iterator<Item = &'s str> + use<'s> {
+        person.pages(Severity::High, now).into_iter().filter_map(|page| self.able_to_show_link(&page.channel))
+    }
+
+    fn able_to_show_link(&self, channel: &str) -> Option<&str> {
+        let (id, receiver) = self.receivers.get_key_value(channel)?;
+        (self.can_page(channel) && !receiver.is_call()).then_some(id)
     }
 
     /// Whether this node can page somebody through a channel.

@@ -9,6 +9,7 @@ use super::survey::NotificationKind;
 use super::topic::Topic;
 use super::{Effect, Notifier};
 use crate::action::{ActionKind, Decision, NoticeRecord};
+use crate::escalation::person_of;
 use crate::incidents::Case;
 use crate::notice::Status;
 
@@ -18,7 +19,7 @@ const ROTATE_EVERY: i64 = 60_000;
 impl Notifier {
     /// Returns the first channel of a topic that is not known to fail.
     pub(super) fn via<'r>(&'r self, topic: &'r Topic, now: Timestamp) -> &'r str {
-        let mut willing = self.candidates(topic);
+        let mut willing = self.candidates(topic, now);
         willing.retain(|via| !self.refuses(topic, via, now) && !self.has_lost(topic, via));
         if willing.is_empty() {
             // It is tried again when its refusal has expired.
@@ -37,7 +38,7 @@ impl Notifier {
     }
 
     /// Returns the channels that may carry a topic, the preferred one first.
-    fn candidates<'r>(&'r self, topic: &'r Topic) -> Vec<&'r str> {
+    fn candidates<'r>(&'r self, topic: &'r Topic, now: Timestamp) -> Vec<&'r str> {
         let settings = &self.settings;
         let mut candidates = vec![topic.receiver.as_str()];
         let mut followed = 0;
@@ -51,7 +52,12 @@ impl Notifier {
             }
             followed += 1;
         }
-        if topic.message == Some(MessageKind::Information) {
+        if topic.message == Some(MessageKind::Question)
+            && let Some(person) = person_of(&topic.receiver).and_then(|id| settings.people.with_id(id))
+        {
+            candidates.extend(settings.channels_for_questions(person, now).filter(|via| *via != topic.receiver));
+        }
+        if matches!(topic.message, Some(MessageKind::Information | MessageKind::Question)) {
             let is_calm = |via: &str| settings.receivers.get(via).is_some_and(|receiver| !receiver.is_alarming());
             candidates.retain(|via| *via == topic.receiver || is_calm(via));
         }
@@ -92,8 +98,8 @@ impl Notifier {
         self.sent_in_open_threads(topic).filter(|sent| self.follow_ups.is_undeliverable(sent)).collect()
     }
 
-    fn has_lost(&self, topic: &Topic, via: &str) -> bool {
-        self.undeliverable(topic).iter().any(|sent| sent.via == via)
+    pub(super) fn has_lost(&self, topic: &Topic, via: &str) -> bool {
+        topic.lost_by.iter().any(|lost| lost == via) || self.undeliverable(topic).iter().any(|sent| sent.via == via)
     }
 
     /// Whether the last notification of a topic was lost, and another channel can repeat it.

@@ -10,7 +10,7 @@ use super::pacing::RETRY_AFTER_MAX;
 use super::topic::Topic;
 use super::{Effect, Notifier, Outcome};
 use crate::action::NoticeRecord;
-use crate::notice::Status;
+use crate::notice::{Notice, Status};
 
 /// Identifies a message in all its attempts, on every member.
 #[derive(Clone, Debug)]
@@ -18,6 +18,15 @@ pub struct Envelope {
     topic: TopicId,
     channel: String,
     kind: MessageKind,
+    /// The channels that have accepted it, but could not deliver it.
+    lost_by: Vec<String>,
+}
+
+/// A message that a provider has accepted. It is kept in memory until the provider knows the result.
+#[derive(Debug)]
+pub struct KeptMessage {
+    pub envelope: Envelope,
+    pub notice: Notice,
 }
 
 /// Decides which fallbacks may carry a message.
@@ -28,6 +37,8 @@ pub enum MessageKind {
     Resolution,
     /// It is not worth waking anybody.
     Information,
+    /// Like information, but a person's other contact methods may carry it too.
+    Question,
 }
 
 /// What to do with a message now.
@@ -42,7 +53,12 @@ pub enum Dispatch {
 impl Envelope {
     pub fn new(id: &str, channel: &str, kind: MessageKind) -> Envelope {
         let hash = Hash::of("vigil message v1", format!("{id}\n{channel}").as_bytes());
-        Envelope { topic: TopicId(std::array::from_fn(|at| hash.0[at])), channel: channel.to_owned(), kind }
+        Envelope {
+            topic: TopicId(std::array::from_fn(|at| hash.0[at])),
+            channel: channel.to_owned(),
+            kind,
+            lost_by: Vec::new(),
+        }
     }
 
     pub fn channel(&self) -> &str {
@@ -50,7 +66,11 @@ impl Envelope {
     }
 
     fn topic(&self) -> Topic {
-        Topic { message: Some(self.kind), ..Topic::new(self.topic, 0, self.channel.clone()) }
+        Topic {
+            message: Some(self.kind),
+            lost_by: self.lost_by.clone(),
+            ..Topic::new(self.topic, 0, self.channel.clone())
+        }
     }
 
     fn record(&self, via: &str) -> NoticeRecord {
@@ -85,6 +105,7 @@ impl Notifier {
     pub fn settle(
         &mut self,
         envelope: &Envelope,
+        notice: Notice,
         via: &str,
         outcome: Outcome,
         now: Timestamp,
@@ -96,7 +117,9 @@ impl Notifier {
             Outcome::Delivered(handle) => {
                 self.obstacles.note_success(envelope.topic, via);
                 self.end_outage(via, now, effects);
-                self.await_receipt(&record, handle, self.me, now, now);
+                if let Some(accepted) = self.await_receipt(&record, handle, self.me, now, now) {
+                    accepted.message = Some(KeptMessage { envelope: envelope.clone(), notice });
+                }
                 return Some(outcome);
             }
             Outcome::Partial(_) => return Some(outcome),
@@ -122,5 +145,15 @@ impl Notifier {
             Outcome::Refused(why) => Some(Outcome::Failed(None, why)),
             failed => Some(failed),
         }
+    }
+
+    /// Returns a message that `via` could not deliver, if another channel can repeat it.
+    pub(super) fn redirect(&self, mut message: KeptMessage, via: &String, now: Timestamp) -> Option<KeptMessage> {
+        if message.envelope.lost_by.contains(via) {
+            return None;
+        }
+        message.envelope.lost_by.push(via.clone());
+        let topic = message.envelope.topic();
+        (!self.has_lost(&topic, self.via(&topic, now))).then_some(message)
     }
 }

@@ -47,7 +47,7 @@ pub use drill::{Drill, DrillContact, DrillResult};
 pub use explanations::EXPLAINER;
 pub use follow_up::Reach;
 pub use handovers::{HandoverNotice, HandoverRecord, Handovers};
-pub use messages::{Dispatch, Envelope, MessageKind};
+pub use messages::{Dispatch, Envelope, KeptMessage, MessageKind};
 pub use outcome::{Outcome, Shortfall};
 pub use receipts::Inquiry;
 pub use standby::Cover;

@@ -6,7 +6,7 @@ use vigil_model::{NodeId, Timestamp};
 
 use super::follow_up::{Reach, record_after};
 use super::outcome::loss;
-use super::{Effect, Notifier};
+use super::{Effect, KeptMessage, Notifier};
 use crate::action::{ActionKind, FollowUp, NoticeRecord};
 use crate::channel::{Intent, Receipt};
 use crate::notice::Status;
@@ -16,6 +16,8 @@ use crate::settings::Receiver;
 const ASKED_FOR: i64 = 60 * 60_000;
 /// Milliseconds between two questions, at first. Later, the pause is a quarter of the message's age.
 const PAUSE_MIN: i64 = 5_000;
+/// Milliseconds in the provider's queue after which a message counts as lost.
+const STUCK_AFTER: i64 = 3 * 60_000;
 
 /// A question about one message.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,6 +36,8 @@ pub(super) struct Accepted {
     sender: NodeId,
     sent_at: Timestamp,
     ask_at: Timestamp,
+    /// Present if no route has caused it, so that it has no record from which it could be repeated.
+    pub(super) message: Option<KeptMessage>,
 }
 
 impl Notifier {
@@ -44,23 +48,26 @@ impl Notifier {
         sender: NodeId,
         sent_at: Timestamp,
         now: Timestamp,
-    ) {
+    ) -> Option<&mut Accepted> {
         let gives_receipts = self.settings.receivers.get(&sent.via).is_none_or(Receiver::gives_receipts);
         if !gives_receipts || sent.status != Status::Firing || handle.is_empty() || now > sent_at.plus_millis(ASKED_FOR)
         {
-            return;
+            return None;
         }
         let inquiry = Inquiry { channel: sent.via.clone(), handle: handle.to_owned() };
         let ask_at = now.plus_millis(PAUSE_MIN);
-        let new = || Accepted { notifications: Vec::new(), sender, sent_at, ask_at };
-        self.unconfirmed.entry(inquiry).or_insert_with(new).notifications.push(sent.clone());
+        let new = || Accepted { notifications: Vec::new(), sender, sent_at, ask_at, message: None };
+        let accepted = self.unconfirmed.entry(inquiry).or_insert_with(new);
+        accepted.notifications.push(sent.clone());
+        Some(accepted)
     }
 
     /// Returns what to ask now: about this node's messages, and about those whose sender is gone.
     pub fn take_due_inquiries(&mut self, now: Timestamp) -> Vec<Inquiry> {
-        self.unconfirmed.retain(|_, message| {
-            let is_open = message.notifications.iter().any(|sent| self.follow_ups.reach(sent) == Reach::Unreported);
-            is_open && now <= message.sent_at.plus_millis(ASKED_FOR)
+        self.unconfirmed.retain(|_, accepted| {
+            let is_unreported = |sent| self.follow_ups.reach(sent) == Reach::Unreported;
+            let is_open = accepted.message.is_some() || accepted.notifications.iter().any(is_unreported);
+            is_open && now <= accepted.sent_at.plus_millis(ASKED_FOR)
         });
         let peers: BTreeSet<NodeId> = self.reachable_peers().copied().collect();
         let mut due = Vec::new();
@@ -83,32 +90,44 @@ impl Notifier {
         }
     }
 
-    /// Records a provider's final answer.
-    pub fn apply_receipt(&mut self, inquiry: &Inquiry, receipt: &Receipt, now: Timestamp, effects: &mut Vec<Effect>) {
-        let Some(message) = self.unconfirmed.remove(inquiry) else { return };
-        // Only the notifications of routes have a record that the receipt could refer to.
-        if let Some(unrecorded) = message.notifications.iter().find(|sent| sent.notified.is_empty()) {
-            if let Receipt::Lost(report) = receipt {
+    /// Records a provider's answer. Returns a lost message that the caller must send again.
+    pub fn apply_receipt(
+        &mut self,
+        inquiry: &Inquiry,
+        receipt: &Receipt,
+        now: Timestamp,
+        effects: &mut Vec<Effect>,
+    ) -> Option<KeptMessage> {
+        let stuck_at = self.unconfirmed.get(inquiry)?.sent_at.plus_millis(STUCK_AFTER);
+        let report = match receipt {
+            Receipt::Delivered => None,
+            Receipt::Queued(_) if now < stuck_at => return None,
+            Receipt::Queued(report) | Receipt::Lost(report) => Some(report),
+        };
+        let accepted = self.unconfirmed.remove(inquiry)?;
+        match (accepted.message, report) {
+            (Some(message), Some(report)) => {
+                let has_failed = report.intent == Intent::ReportFailure;
                 self.record_failure(
-                    loss(unrecorded, report.intent == Intent::ReportFailure),
+                    loss(accepted.notifications.first()?, has_failed),
                     report.note.clone(),
                     now,
                     effects,
                 );
+                return self.redirect(message, &inquiry.channel, now).filter(|_| has_failed);
             }
-            return;
-        }
-        match receipt {
-            Receipt::Delivered => {
-                for sent in &message.notifications {
+            (Some(_), None) => {}
+            (None, Some(report)) => {
+                let actions = self.react(report, &BTreeSet::from([inquiry.channel.clone()]), now);
+                effects.extend(actions.into_iter().flatten().map(Effect::Append));
+            }
+            (None, None) => {
+                for sent in &accepted.notifications {
                     let nobody_left = FollowUp::Remaining(BTreeSet::new());
                     self.append(ActionKind::FollowUp(record_after(sent), nobody_left), "", now, effects);
                 }
             }
-            Receipt::Lost(report) => {
-                let actions = self.react(report, &BTreeSet::from([inquiry.channel.clone()]), now);
-                effects.extend(actions.into_iter().flatten().map(Effect::Append));
-            }
         }
+        None
     }
 }

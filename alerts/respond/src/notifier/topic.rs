@@ -28,6 +28,8 @@ pub(super) struct Topic {
     pub(super) makes_up_for_loss: bool,
     /// Set if it stands for a message that no route causes.
     pub(super) message: Option<MessageKind>,
+    /// The channels that have lost that message.
+    pub(super) lost_by: Vec<String>,
 }
 
 /// The state of one incident for the topic's receiver.
@@ -108,6 +110,7 @@ impl Topic {
             reports_broken_paging: false,
             makes_up_for_loss: false,
             message: None,
+            lost_by: Vec::new(),
         }
     }
 

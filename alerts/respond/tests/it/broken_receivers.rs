@@ -4,7 +4,7 @@ use serde_json::json;
 use vigil_model::IncidentId;
 use vigil_respond::channel::{Author, Intent, Receipt, Reply, Subject};
 use vigil_respond::{
-    ActionKind, Case, Decision, Dispatch, Ending, Envelope, MessageKind, Outcome, Settings, Silence, Status,
+    ActionKind, Case, Decision, Dispatch, Ending, Envelope, MessageKind, Notice, Outcome, Settings, Silence, Status,
 };
 
 use crate::escalation::{add_dora, begin, chain, chain_starting_with, pages_until, with_policy};
@@ -125,21 +125,17 @@ fn one_member_with_a_stale_secret_skips_no_step() {
     }
 }
 
+fn report(handle: &str) -> Reply {
+    let subject = Subject::Handle(handle.to_owned());
+    Reply { subject, intent: Intent::ReportFailure, author: Author::Service, note: handle.to_owned(), made_at: None }
+}
+
 /// Answers the questions that are due, and returns their number.
-fn answer(world: &mut World, is_delivered: bool) -> usize {
+fn answer(world: &mut World, receipt: fn(Reply) -> Receipt) -> usize {
     let mut count = 0;
     world.run(0, |notifier, now, effects| {
         for inquiry in notifier.take_due_inquiries(now) {
-            let subject = Subject::Handle(inquiry.handle.clone());
-            let report = Reply {
-                subject,
-                intent: Intent::ReportFailure,
-                author: Author::Service,
-                note: inquiry.handle.clone(),
-                made_at: None,
-            };
-            let receipt = if is_delivered { Receipt::Delivered } else { Receipt::Lost(report) };
-            notifier.apply_receipt(&inquiry, &receipt, now, effects);
+            notifier.apply_receipt(&inquiry, &receipt(report(&inquiry.handle)), now, effects);
             count += 1;
         }
     });
@@ -152,7 +148,8 @@ fn with_handles(settings: Settings) -> (World, IncidentId) {
 
 #[test]
 fn a_text_message_is_only_accepted_until_the_provider_knows_more() {
-    for (is_delivered, word, count) in [(true, "ops was notified", 1), (false, "spare was notified", 2)] {
+    let delivered: fn(Reply) -> Receipt = |_| Receipt::Delivered;
+    for (receipt, word, count) in [(delivered, "ops was notified", 1), (Receipt::Lost, "spare was notified", 2)] {
         let (mut world, id) = with_handles(with_spare(&format!("{SMS}, fallback: spare")));
         let why = |world: &World| world.notifier(0).why(&id, world.now).join("\n");
         world.run_to(10);
@@ -160,7 +157,7 @@ fn a_text_message_is_only_accepted_until_the_provider_knows_more() {
         world.kill(0);
         world.start(0);
         world.run_to(20);
-        assert_eq!(answer(&mut world, is_delivered), 1);
+        assert_eq!(answer(&mut world, receipt), 1);
         world.run_to(400);
         assert!(why(&world).contains(word), "{}", why(&world));
         assert_eq!(messages(&world, "r").len(), count);
@@ -173,7 +170,7 @@ fn a_step_whose_only_page_is_lost_is_left_at_once() {
     settings.receivers.insert("ana".to_owned(), with_spare(SMS).receivers["ops"].clone());
     let (mut world, _) = with_handles(settings);
     world.run_to(10);
-    answer(&mut world, false);
+    answer(&mut world, Receipt::Lost);
     assert_eq!(pages_until(&mut world, 50), "ana@0 ben@0");
 }
 
@@ -186,7 +183,7 @@ fn a_lost_page_of_a_policy_goes_to_the_fallback() {
     settings.names.insert("spare".to_owned(), other.names["spare"].clone());
     let (mut world, _) = with_handles(settings);
     world.run_to(10);
-    answer(&mut world, false);
+    answer(&mut world, Receipt::Lost);
     let pages = pages_until(&mut world, 200);
     assert_eq!(pages.matches("spare@").count(), 1, "{pages}");
 }
@@ -199,7 +196,7 @@ fn a_message_of_no_route_has_the_same_fallback_pace_and_incident() {
         world.run_to(second);
         world.run(0, |notifier, now, effects| {
             assert_eq!(notifier.dispatch(&envelope, now), Dispatch::Via("ops".to_owned()));
-            assert_eq!(notifier.settle(&envelope, "ops", unavailable(), now, effects), settled);
+            assert_eq!(notifier.settle(&envelope, Notice::default(), "ops", unavailable(), now, effects), settled);
         });
     }
     world.run(0, |notifier, now, _| {
@@ -215,6 +212,73 @@ fn a_message_of_no_route_has_the_same_fallback_pace_and_incident() {
             .iter()
             .any(|sent| sent.notice.title == "Receiver ops is down" && sent.notice.status == Status::Firing)
     );
+}
+
+#[test]
+fn a_text_message_that_stays_queued_goes_to_the_fallback() {
+    let (mut world, _) = with_handles(with_spare(&format!("{SMS}, fallback: spare")));
+    for (second, count) in [(60, 1), (200, 2)] {
+        world.run_to(second);
+        assert_eq!(answer(&mut world, Receipt::Queued), 1);
+        world.run_to(second + 60);
+        assert_eq!(messages(&world, "r").len(), count);
+    }
+}
+
+#[test]
+fn a_lost_message_is_offered_to_each_fallback_once() {
+    let receivers = format!("{{ops: {{{SMS}, fallback: spare}}, spare: {{{SMS}, fallback: ops}}}}");
+    let mut world = World::new(1, Plan::new(1, settings(&format!("{{receivers: {receivers}}}"))));
+    let mut next = Some(Envelope::new("report", "ops", MessageKind::Page));
+    for via in ["ops", "spare"] {
+        let envelope = next.take().expect("it is sent again");
+        world.run(0, |notifier, now, effects| {
+            assert_eq!(notifier.dispatch(&envelope, now), Dispatch::Via(via.to_owned()));
+            notifier.settle(&envelope, Notice::default(), via, Outcome::Delivered("SM1".to_owned()), now, effects);
+            let inquiry = notifier.take_due_inquiries(now.plus_millis(10_000)).pop().expect("the provider is asked");
+            next = notifier.apply_receipt(&inquiry, &Receipt::Lost(report("SM1")), now, effects).map(|it| it.envelope);
+        });
+    }
+    assert!(next.is_none());
+}
+
+/// Returns the channel of the attempt at a message that follows one with this outcome, in a cluster of three.
+fn channel_after(outcome: Outcome, settings: Settings, channel: &str, kind: MessageKind) -> Dispatch {
+    let mut world = World::new(1, Plan::new(3, settings));
+    let envelope = Envelope::new("report", channel, kind);
+    let mut next = None;
+    world.run(0, |notifier, now, effects| {
+        for at in [now, now.plus_millis(200_000)] {
+            notifier.settle(&envelope, Notice::default(), channel, outcome.clone(), at, effects);
+        }
+        next = Some(notifier.dispatch(&envelope, now.plus_millis(210_000)));
+    });
+    next.expect("the node runs")
+}
+
+#[test]
+fn a_paging_service_stands_in_only_for_pages_and_gets_its_resolutions_itself() {
+    let text = format!("receivers: {{chat: {{{HOOK}, fallback: pager}}, pager: {{pagerduty: key, fallback: chat}}}}");
+    for (channel, kind, expected) in [
+        ("chat", MessageKind::Page, "pager"),
+        ("chat", MessageKind::Information, "chat"),
+        ("pager", MessageKind::Page, "chat"),
+        ("pager", MessageKind::Resolution, "pager"),
+    ] {
+        let next = channel_after(unavailable(), settings(&text), channel, kind);
+        assert_eq!(next, Dispatch::Via(expected.to_owned()), "{kind:?} to {channel}");
+    }
+}
+
+#[test]
+fn a_question_takes_the_next_contact_method_or_the_first_step_of_a_policy() {
+    let mut settings = with_policy(&chain());
+    settings.routes[1].tests.clear();
+    add_dora(&mut settings, &json!(null));
+    assert!(settings.channels_to_ask(&["nobody".to_owned()], "approval", START).contains("ana"));
+    let methods = settings.people.find("dora").expect("she exists").channels();
+    let next = channel_after(unavailable(), settings, &methods[0], MessageKind::Question);
+    assert_eq!(next, Dispatch::Via(methods[1].clone()));
 }
 
 #[test]

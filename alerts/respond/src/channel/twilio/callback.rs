@@ -88,13 +88,21 @@ pub(super) fn report(medium: Medium, id: Option<&str>, status: &str, code: Optio
     if !FAILURES.contains(&status) {
         return None;
     }
+    Some(loss(medium, id, status, code))
+}
+
+/// Returns the report that a message or call with this status has reached no one.
+pub(super) fn loss(medium: Medium, id: Option<&str>, status: &str, code: Option<&str>) -> Reply {
     let noun = if medium == Medium::Sms { "message" } else { "call" };
     let id = shown(id);
     let error = code.map_or_else(String::new, |code| format!(", error {}", shown(Some(code))));
     let note = format!("{noun} {id} reached no one ({status}{error})");
-    let intent =
-        if matches!(status, "failed" | "undelivered") { Intent::ReportFailure } else { Intent::ReportNoAnswer };
-    Some(Reply { subject: Subject::Handle(id), intent, author: Author::Service, note, made_at: None })
+    let intent = if matches!(status, "busy" | "no-answer" | "canceled") {
+        Intent::ReportNoAnswer
+    } else {
+        Intent::ReportFailure
+    };
+    Reply { subject: Subject::Handle(id), intent, author: Author::Service, note, made_at: None }
 }
 
 fn text_reply(form: &Form) -> Option<Reply> {

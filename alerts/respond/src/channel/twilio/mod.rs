@@ -124,6 +124,10 @@ impl Channel for Twilio {
         if SUCCESSES.contains(&status) {
             return Some(Receipt::Delivered);
         }
+        // After `sent`, the carrier has it, and may never say more.
+        if matches!(status, "accepted" | "queued" | "sending") {
+            return Some(Receipt::Queued(callback::loss(self.medium, resource["sid"].as_str(), status, None)));
+        }
         let code = resource["error_code"].as_u64().map(|code| code.to_string());
         callback::report(self.medium, resource["sid"].as_str(), status, code.as_deref()).map(Receipt::Lost)
     }

@@ -117,7 +117,7 @@ impl IncidentService {
             let messenger = self.messenger();
             let channel = channel.to_owned();
             let notice = notice.clone();
-            match run_blocking(move || messenger.send(&notice.id, &channel, &notice)).await {
+            match run_blocking(move || messenger.inform(&channel, &notice)).await {
                 Ok(Outcome::Delivered(_)) => return true,
                 Ok(Outcome::Failed(..)) => {}
                 Ok(Outcome::Refused(_) | Outcome::Partial(_)) | Err(_) => break,

@@ -4,7 +4,6 @@ use vigil_model::Timestamp;
 use vigil_respond::{HandoverNotice, HandoverRecord, Outcome};
 use vigil_turns::Roster;
 
-use super::messenger::Messenger;
 use super::{Call, Responder};
 use crate::base::clock;
 use crate::base::task::spawn;
@@ -18,8 +17,8 @@ impl Responder {
         let due = self.handovers.take_due(self.notifier.settings(), self.context.log.node, roster, now);
         for HandoverNotice { attempt, channel, notice } in due {
             self.outbox.push(now, |fields| attempt.write(fields));
-            let messenger = Messenger { calls: self.context.calls.clone(), state: self.context.state.clone() };
-            let send = move || match messenger.send(&notice.id, &channel, &notice) {
+            let messenger = self.messenger();
+            let send = move || match messenger.inform(&channel, &notice) {
                 Outcome::Delivered(_) => {
                     // A stopping node does not wait for its receivers.
                     messenger.calls.send(Call::Run(Box::new(move |responder| responder.record_handover(attempt))));

@@ -3,20 +3,24 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use vigil_respond::{Dispatch, Envelope, MessageKind, Notice, Outcome};
+use vigil_respond::{Dispatch, Envelope, KeptMessage, MessageKind, Notice, Outcome};
 
 use super::{Call, CallQueue, IncidentService, Responder};
 use crate::alerts::state::AlertState;
+use crate::base::task::spawn;
 use crate::base::{clock, wait};
 
 /// How long a sender without a deadline of its own waits for a channel's pace.
 const PATIENCE: Duration = Duration::from_secs(20);
+/// How often and for how long a lost message is offered to its fallbacks.
+const RESEND_EVERY: Duration = Duration::from_secs(15);
+const RESEND_FOR: Duration = Duration::from_secs(60 * 60);
 const NOTIFIER_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone)]
 pub(crate) struct Messenger {
     pub(super) calls: CallQueue,
-    pub(super) state: Arc<AlertState>,
+    state: Arc<AlertState>,
 }
 
 impl IncidentService {
@@ -25,12 +29,33 @@ impl IncidentService {
     }
 }
 
+impl Responder {
+    pub(super) fn messenger(&self) -> Messenger {
+        Messenger { calls: self.context.calls.clone(), state: self.context.state.clone() }
+    }
+}
+
 impl Messenger {
-    /// Blocks for one attempt at information. The caller tries again after [`Outcome::Failed`], with the same `key`.
-    pub(crate) fn send(&self, key: &str, channel: &str, notice: &Notice) -> Outcome {
-        let envelope = Envelope::new(key, channel, MessageKind::Information);
-        let (_via, outcome) = self.send_by(Instant::now() + PATIENCE, &envelope, notice, None);
+    /// Makes one attempt at a message that is not worth waking anybody.
+    pub(crate) fn inform(&self, channel: &str, notice: &Notice) -> Outcome {
+        self.send(&Envelope::new(&notice.id, channel, MessageKind::Information), notice)
+    }
+
+    /// Blocks for one attempt. The caller tries again after [`Outcome::Failed`], with the same envelope.
+    pub(crate) fn send(&self, envelope: &Envelope, notice: &Notice) -> Outcome {
+        let (_via, outcome) = self.send_by(Instant::now() + PATIENCE, envelope, notice, None);
         outcome
+    }
+
+    /// Repeats a lost message in the background, since its sender has moved on.
+    pub(super) fn resend(self, message: KeptMessage) {
+        let resend = move || {
+            let is_settled = || !matches!(self.send(&message.envelope, &message.notice), Outcome::Failed(..));
+            wait::Attempts::every(RESEND_EVERY).within(RESEND_FOR).until_blocking(is_settled);
+        };
+        if let Err(error) = spawn("vigil-deliver", resend) {
+            tracing::warn!(%error, "cannot repeat a message that was not delivered");
+        }
     }
 
     /// Begins nothing after `deadline`. It also returns the channel that has answered, unless the message was held back.
@@ -52,7 +77,7 @@ impl Messenger {
             let notice = self.with_links(notice, via.clone());
             let receivers = self.state.alerting.receivers();
             let outcome = self.state.courier.attempt(&receivers, &via, &notice, first.filter(|_| is_intended));
-            if let Some(outcome) = self.settle(envelope.clone(), via.clone(), outcome) {
+            if let Some(outcome) = self.settle(envelope.clone(), notice, via.clone(), outcome) {
                 return (Some(via), outcome);
             }
         }
@@ -86,10 +111,11 @@ impl Messenger {
         self.ask(link).unwrap_or(notice)
     }
 
-    fn settle(&self, envelope: Envelope, via: String, outcome: Outcome) -> Option<Outcome> {
+    fn settle(&self, envelope: Envelope, notice: Notice, via: String, outcome: Outcome) -> Option<Outcome> {
         let reported = outcome.clone();
         let settle = move |responder: &mut Responder| {
-            let settled = responder.notifier.settle(&envelope, &via, reported, clock::now(), &mut responder.effects);
+            let settled =
+                responder.notifier.settle(&envelope, notice, &via, reported, clock::now(), &mut responder.effects);
             responder.perform_effects();
             settled
         };

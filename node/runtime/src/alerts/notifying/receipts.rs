@@ -19,8 +19,12 @@ impl Responder {
             for inquiry in inquiries {
                 let Some(receipt) = courier.inquire(&receivers, &inquiry) else { continue };
                 calls.send(Call::Run(Box::new(move |responder| {
-                    responder.notifier.apply_receipt(&inquiry, &receipt, clock::now(), &mut responder.effects);
+                    let lost =
+                        responder.notifier.apply_receipt(&inquiry, &receipt, clock::now(), &mut responder.effects);
                     responder.perform_effects();
+                    if let Some(message) = lost {
+                        responder.messenger().resend(message);
+                    }
                 })));
             }
         };

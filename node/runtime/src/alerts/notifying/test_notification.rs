@@ -109,7 +109,7 @@ fn attempt(routing: &Routing, courier: &Courier, channel: String, notice: &Notic
         Outcome::Delivered(handle) => match courier.wait_for_receipt(receivers, &Inquiry { channel, handle }) {
             Some(Receipt::Delivered) => {}
             Some(Receipt::Lost(report)) => status.error = Some(report.note),
-            None => status.unconfirmed = only_accepts,
+            Some(Receipt::Queued(_)) | None => status.unconfirmed = only_accepts,
         },
         Outcome::Failed(_, why) | Outcome::Refused(why) => status.error = Some(why),
         Outcome::Partial(shortfall) => status.error = Some(shortfall.why),

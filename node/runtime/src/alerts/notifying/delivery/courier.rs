@@ -78,7 +78,7 @@ impl Courier {
         let mut receipt = None;
         Attempts::every(RECEIPT_POLL_INTERVAL).within(RECEIPT_WAIT).until_blocking(|| {
             receipt = self.inquire(receivers, inquiry);
-            receipt.is_some()
+            matches!(receipt, Some(Receipt::Delivered | Receipt::Lost(_)))
         });
         receipt
     }
