@@ -3,7 +3,8 @@
 use jiff::tz::{self, TimeZone};
 use vigil_model::{Class, Records, Timestamp};
 
-use crate::{Batch, Decoder, DecoderConfig, Pipeline};
+use crate::recode::suspected_encoding;
+use crate::{Batch, Dates, Decoder, DecoderConfig, Pipeline};
 
 /// Ambiguities found in an input.
 #[derive(Clone, Copy, Debug, Default)]
@@ -15,7 +16,7 @@ pub(crate) struct Guesses {
 }
 
 /// Returns one sentence for each ambiguity in the first bytes of an input.
-pub fn assumptions(head: &[u8], decoder_config: &DecoderConfig, now: Timestamp) -> Vec<&'static str> {
+pub fn assumptions(head: &[u8], decoder_config: &DecoderConfig, now: Timestamp) -> Vec<String> {
     let (times, guesses) = read(head, decoder_config, TimeZone::UTC, now);
     // In any format, a time that shifts with the default zone has no zone of its own. The last event may be cut off
     // before its zone.
@@ -24,10 +25,21 @@ pub fn assumptions(head: &[u8], decoder_config: &DecoderConfig, now: Timestamp) 
     let utc = decoder_config.zone == TimeZone::UTC && times.iter().take(whole).ne(moved.iter().take(whole));
     let notes = [
         (utc, "times without a zone, or with an ambiguous one such as IST, are read as UTC; --zone names another"),
-        (guesses.date_order, "the first dates do not tell day and month apart; check the times of the events"),
+        (
+            guesses.date_order && !matches!(decoder_config.dates, Dates::Stated(_)),
+            "the first dates do not tell day and month apart; --date-order states their order",
+        ),
         (guesses.numbers, "numbers such as 1,234 stay text: nothing tells whether the comma marks decimals"),
     ];
-    notes.into_iter().filter_map(|(applies, note)| applies.then_some(note)).collect()
+    let mut notes: Vec<String> =
+        notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()).collect();
+    if decoder_config.encoding.is_none()
+        && let Some(suspected) = suspected_encoding(head)
+    {
+        let name = suspected.name();
+        notes.push(format!("the text is not UTF-8, and looks like {name}; if so, add --encoding {name}"));
+    }
+    notes
 }
 
 fn read(head: &[u8], decoder_config: &DecoderConfig, zone: TimeZone, now: Timestamp) -> (Vec<Timestamp>, Guesses) {

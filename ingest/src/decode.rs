@@ -1,5 +1,6 @@
 //! Decodes the chunks of a body into records.
 
+use encoding_rs::Encoding;
 use vigil_model::{Class, Timestamp};
 
 use crate::assumptions::Guesses;
@@ -22,6 +23,7 @@ pub struct Decoder {
     /// Whether a byte other than NUL has arrived.
     begun: bool,
     recoder: Recoder,
+    encoding: Option<&'static Encoding>,
     /// Whether detection goes on after the first lines.
     keeps_detecting: bool,
 }
@@ -33,16 +35,22 @@ enum Body {
     Refused,
 }
 
+/// Takes the encoding, unless lines have lengths in front. Those count the original bytes, so the writer decodes each line.
+fn take_stream_encoding(decoder_config: &mut DecoderConfig) -> Option<&'static Encoding> {
+    if decoder_config.octets { None } else { decoder_config.encoding.take() }
+}
+
 impl Decoder {
     /// Creates a decoder for one body.
-    pub fn new(decoder_config: DecoderConfig) -> Decoder {
+    pub fn new(mut decoder_config: DecoderConfig) -> Decoder {
         let body = match decoder_config.format {
             // The date order of a log still has to be detected.
             Format::Detect | Format::Json | Format::Log => Body::Undecided(Detector::new(&decoder_config)),
             _ => Body::Framed(formats::open(&decoder_config)),
         };
         let configured = (decoder_config.format, decoder_config.octets);
-        let recoder = if decoder_config.format == Format::Evtx { Recoder::Same } else { Recoder::default() };
+        let encoding = take_stream_encoding(&mut decoder_config);
+        let recoder = if decoder_config.format == Format::Evtx { Recoder::Same } else { Recoder::new(encoding) };
         Decoder {
             body,
             writer: EventWriter::new(decoder_config),
@@ -50,6 +58,7 @@ impl Decoder {
             decision: None,
             begun: false,
             recoder,
+            encoding,
             keeps_detecting: false,
         }
     }
@@ -78,8 +87,9 @@ impl Decoder {
     /// Applies changed settings: events that end from now on use `recipe`, while framing and multiline joining continue
     /// as before. Returns `false` and changes nothing if the framing would differ; finish the decoder in that case.
     #[must_use]
-    pub fn follow(&mut self, decoder_config: DecoderConfig) -> bool {
-        let same = self.configured == (decoder_config.format, decoder_config.octets);
+    pub fn follow(&mut self, mut decoder_config: DecoderConfig) -> bool {
+        let encoding = take_stream_encoding(&mut decoder_config);
+        let same = self.configured == (decoder_config.format, decoder_config.octets) && self.encoding == encoding;
         if same {
             self.writer.follow(decoder_config);
         }

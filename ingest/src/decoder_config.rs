@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use encoding_rs::Encoding;
 use jiff::tz::TimeZone;
 use vigil_model::Timestamp;
 
@@ -12,6 +13,7 @@ use crate::multiline::Multiline;
 use crate::pattern::Pattern;
 use crate::pipeline::Pipeline;
 use crate::request_options::Asked;
+use crate::time::date_memory::Dates;
 use crate::write_filter::WriteFilter;
 
 /// How a body is split into events, and how each is parsed.
@@ -205,6 +207,9 @@ pub struct DecoderConfig {
     pub reserved_prefixes: &'static [&'static str],
     /// The zone for times without one.
     pub zone: TimeZone,
+    pub dates: Dates,
+    /// The encoding of input without a byte order mark, if it is not UTF-8.
+    pub encoding: Option<&'static Encoding>,
     /// How lines are joined into events. Without it, each line is an event.
     pub multiline: Option<Multiline>,
     /// The layout for [`Format::Log`], as learned from the first lines.
@@ -251,6 +256,8 @@ impl Default for DecoderConfig {
             outer_fields: Vec::new(),
             reserved_prefixes: &[],
             zone: TimeZone::UTC,
+            dates: Dates::Guessed,
+            encoding: None,
             multiline: None,
             layout: Layout::default(),
             pattern: None,

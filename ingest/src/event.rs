@@ -4,14 +4,20 @@ mod labels;
 mod options;
 mod roles;
 mod text;
+pub(crate) mod time_names;
+mod time_search;
+mod timing;
 
-use vigil_model::{Class, Timestamp, Value};
+use std::borrow::Cow;
+
+use vigil_model::{Class, RecordBuilder, Timestamp, Value};
 use vigil_query::decolorize;
 
 use crate::limits::SAMPLE_BYTES_MAX;
 pub(crate) use vigil_query::stream::SOURCE;
 
 use self::roles::Roles;
+use self::time_search::TimeSearch;
 use crate::assumptions::Guesses;
 use crate::draft::{Draft, Mismatch};
 use crate::fields::Fields;
@@ -24,7 +30,7 @@ use crate::text::text_of;
 use crate::time::SourceZone;
 use crate::watch::Slot;
 use crate::writer::WriteOutcome;
-use crate::{Batch, DecoderConfig, Format, Layout, Refusal, json, time};
+use crate::{Batch, DecoderConfig, Format, Layout, Refusal, json};
 
 /// Default time fields, used if none is configured. The first that parses as a time wins.
 pub const TIME_NAMES: [&str; 12] = [
@@ -58,19 +64,25 @@ pub(crate) const PARSE_ERROR: &str = "parse_error";
 pub(crate) struct EventWriter {
     fields: Fields,
     decoder_config: DecoderConfig,
-    zone: SourceZone,
+    pub(crate) zone: SourceZone,
     /// The parser, for a line format.
     parser: Option<Box<dyn LineParser>>,
     /// Parses lines that do not match the detected format.
     others: Option<Box<Mixed>>,
     times: Vec<Slot>,
+    zones: [Slot; 2],
+    epoch: Slot,
+    /// Finds the time under other names, for formats whose senders choose them.
+    time_search: Option<TimeSearch>,
+    /// The other members of the documents whose lists are being read, the outermost first.
+    pub(crate) envelopes: Vec<RecordBuilder>,
     /// Slots of the configured message field and of the event's own `message`.
     message: Option<(Slot, Slot)>,
     /// Slots of the time and message of a systemd journal event.
     journal: (Slot, Slot),
     source: Option<Slot>,
     labels: Vec<Slot>,
-    /// Finds time, message and level under other names, for formats that need it.
+    /// Finds message and level under other names, for formats that need it.
     roles: Option<Roles>,
     explain: Option<Explain>,
     harmless: Vec<Harmless>,
@@ -109,13 +121,19 @@ impl EventWriter {
         let message = decoder_config.message_field.as_ref().filter(|name| *name != MESSAGE);
         let message = message.map(|name| (watch.add(name), watch.add(MESSAGE)));
         let journal = (watch.add(JOURNAL_TIME), watch.add(JOURNAL_MESSAGE));
+        let zones = timing::ZONE_NAMES.map(|name| watch.add(name));
+        let epoch = watch.add(timing::EPOCH_NAME);
         let source = decoder_config.source.as_ref().map(|_| watch.add(SOURCE));
         let labels = decoder_config.labels.iter().map(|(name, _)| watch.add(name)).collect();
         let parser = formats::parser(&decoder_config);
         let roles = Roles::of(&decoder_config);
         EventWriter {
             fields,
-            zone: SourceZone::new(decoder_config.zone.clone()),
+            zone: SourceZone::of_input(&decoder_config),
+            zones,
+            epoch,
+            time_search: time_search(&decoder_config),
+            envelopes: Vec::new(),
             decoder_config,
             parser,
             others: None,
@@ -141,19 +159,23 @@ impl EventWriter {
     /// Looks for time and level under unusual names, whatever the format. The fields keep those names.
     pub(crate) fn find_roles(&mut self) {
         self.roles.get_or_insert_with(|| Roles::keeping_fields(&self.decoder_config));
+        self.time_search.get_or_insert_with(TimeSearch::keeping_fields);
     }
 
     /// Applies the detected format.
     pub(crate) fn decide(&mut self, format: Format, layout: Layout) {
         self.decoder_config.format = format;
-        self.decoder_config.layout = layout;
-        self.parser = formats::parser(&self.decoder_config);
+        self.lay_out(layout);
+        self.time_search = time_search(&self.decoder_config);
         self.roles = Roles::of(&self.decoder_config);
         self.others = Some(Box::default());
     }
 
     /// Applies the detected layout of a source configured as `log`.
     pub(crate) fn lay_out(&mut self, layout: Layout) {
+        if layout.is_order_proven {
+            self.zone.prove_order(layout.order);
+        }
         self.decoder_config.layout = layout;
         self.parser = formats::parser(&self.decoder_config);
     }
@@ -164,7 +186,10 @@ impl EventWriter {
         let layout = self.decoder_config.layout;
         let parser = self.parser.take();
         let others = self.others.take();
-        *self = EventWriter { others, ..EventWriter::new(DecoderConfig { format, layout, ..decoder_config }) };
+        let envelopes = std::mem::take(&mut self.envelopes);
+        let mut next = EventWriter::new(DecoderConfig { format, layout, ..decoder_config });
+        next.zone.inherit_dates(&mut self.zone);
+        *self = EventWriter { others, envelopes, ..next };
         if format != Format::Custom {
             self.parser = parser;
         }
@@ -194,7 +219,7 @@ impl EventWriter {
     /// Writes one JSON object. With a lenient config, anything else is stored as plain text.
     pub(crate) fn json(&mut self, bytes: &[u8], now: Timestamp, out: &mut Batch) -> Result<WriteOutcome, Refusal> {
         let read = std::str::from_utf8(bytes).map_err(|error| Refusal::InvalidUtf8(error.valid_up_to()));
-        match read.and_then(|text| self.read(text).map(|()| text)) {
+        match read.and_then(|text| self.read(text).and_then(|()| self.add_envelopes()).map(|()| text)) {
             Ok(text) => {
                 self.keep_original(text);
                 self.complete_object(now, out)
@@ -203,8 +228,22 @@ impl EventWriter {
         }
     }
 
+    /// Adds the fields of the documents around the event. One whose name is taken gets the prefix `envelope.`.
+    fn add_envelopes(&mut self) -> Result<(), Refusal> {
+        for (name, value) in self.envelopes.iter().rev().flat_map(RecordBuilder::iter) {
+            let mut name = Cow::Borrowed(name);
+            while self.fields.value(&name).is_some_and(|own| own != value) {
+                name = Cow::Owned(format!("envelope.{name}"));
+            }
+            self.fields.add(&name, value)?;
+        }
+        Ok(())
+    }
+
     /// Writes one line in the configured format, or as plain text if there is none or it does not parse.
     pub(crate) fn line(&mut self, line: &[u8], now: Timestamp, out: &mut Batch) -> Result<WriteOutcome, Refusal> {
+        let decoded = self.decoder_config.encoding.map(|encoding| encoding.decode(line).0);
+        let line = decoded.as_deref().map_or(line, str::as_bytes);
         let Some(mut parser) = self.parser.take() else { return self.plain(line, now, out) };
         let (exact, problem) = text_of(line);
         let colourless = decolorize(&exact);
@@ -308,20 +347,14 @@ impl EventWriter {
     /// Finds the time and message unless the parser did, and writes the event.
     fn complete(&mut self, time: Option<Timestamp>, now: Timestamp, out: &mut Batch) -> Result<WriteOutcome, Refusal> {
         let journal = self.fields.watch.value(self.journal.0).is_some();
-        // Vigil's own events already use the standard names.
-        let own = self.decoder_config.time_field.is_none()
-            && self.times.first().is_some_and(|time| self.fields.watch.value(*time).is_some());
-        let mut time = time.or_else(|| self.take_time(now));
+        let own = self.is_own_event();
+        let time = self.event_time(time, now);
         self.move_message();
         if journal {
             self.move_journal_message();
         }
         if !own && let Some(roles) = self.roles.as_mut() {
-            let mut draft =
-                Draft { time, ..Draft::new(&mut self.fields, self.decoder_config.reference_time(now), &self.zone) };
-            let found = roles.find(&mut draft);
-            time = draft.time;
-            self.guesses.date_order |= roles.guessed_order;
+            let found = roles.find(&mut Draft::new(&mut self.fields, now, &self.zone));
             found.map_err(|refusal| self.refused(refusal, b"", now))?;
         }
         self.finish(time, now, out)
@@ -329,56 +362,6 @@ impl EventWriter {
 
     fn read(&mut self, text: &str) -> Result<(), Refusal> {
         json::read_exact(text, &mut self.fields)
-    }
-
-    /// Extracts the event time from the fields. Sets `parse_error` if a configured time field yields none.
-    fn take_time(&mut self, now: Timestamp) -> Option<Timestamp> {
-        let named = self.decoder_config.time_field.is_some();
-        let watch = &mut self.fields.watch;
-        let zone = &self.zone;
-        let read = |value: Value<'_>| match (&self.decoder_config.time_form, value) {
-            (Some(form), Value::Str(text)) => {
-                time::strftime::read(form, text, self.decoder_config.reference_time(now), zone)
-            }
-            _ => time::read(value, named, zone),
-        };
-        let mut readable = self.times.iter().filter_map(|slot| Some((*slot, read(watch.value(*slot)?)?)));
-        if let Some((slot, time)) = readable.next() {
-            if let Some(time) = self.date_and_time(slot) {
-                return Some(time);
-            }
-            self.fields.watch.release(slot);
-            return Some(time);
-        }
-        self.explain_missing_time();
-        None
-    }
-
-    /// Combines a date-only field with the time of day in `time`, in the event's zone if it has one.
-    fn date_and_time(&mut self, date: Slot) -> Option<Timestamp> {
-        let fields = &self.fields;
-        let text = |name| match fields.value(name) {
-            Some(Value::Str(text)) => Some(text),
-            _ => None,
-        };
-        let Some(Value::Str(day)) = fields.watch.value(date).filter(|day| is_date(day)) else { return None };
-        let clock = text("time").filter(|clock| clock.contains(':'))?;
-        let zone = text("timezone").or_else(|| text("tz")).unwrap_or_default();
-        let read = |written: &str| time::any(written, Timestamp(0), &self.zone);
-        let time = read(&format!("{day} {clock} {zone}")).or_else(|| read(&format!("{day} {clock}")))?;
-        self.fields.watch.release(date);
-        self.fields.forget("time");
-        Some(time)
-    }
-
-    fn explain_missing_time(&mut self) {
-        let Some(name) = &self.decoder_config.time_field else { return };
-        if self.fields.builder.contains(PARSE_ERROR) {
-            return;
-        }
-        let found = self.times.iter().any(|slot| self.fields.watch.value(*slot).is_some());
-        let problem = if found { "is not a time" } else { "is missing" };
-        self.fields.builder.push(PARSE_ERROR, Value::Str(&format!("time field `{name}` {problem}")));
     }
 
     /// Renames the configured message field to `message`. An existing `message` becomes `message_`.
@@ -460,6 +443,13 @@ impl EventWriter {
             }
             Err(error) => Err(self.refused(error.into(), b"", now)),
         }
+    }
+}
+
+fn time_search(decoder_config: &DecoderConfig) -> Option<TimeSearch> {
+    match decoder_config.format {
+        Format::Cef | Format::Leef | Format::Syslog => Some(TimeSearch::keeping_fields()),
+        _ => Roles::of(decoder_config).map(|_| TimeSearch::default()),
     }
 }
 

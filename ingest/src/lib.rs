@@ -21,7 +21,7 @@
 //! - Reserved names (`_time`, `_id`, `_log`, `_class`, `_time_assumed`, and `message` if another field is configured as
 //!   the message) get a trailing underscore, so nothing a client sends is lost or mistaken for Vigil's own fields.
 //! - A lone surrogate in JSON (`\ud83d`) becomes U+FFFD. Invalid UTF-8 is rejected in JSON. In a plain line it is
-//!   replaced with U+FFFD and noted in `parse_error`.
+//!   kept as private-use characters and noted in `parse_error`.
 
 mod assumptions;
 mod batch;
@@ -92,7 +92,7 @@ pub use formats::table::typed;
 pub use multiline::{Multiline, Rule};
 pub use pattern::{InvalidPattern, Pattern};
 pub use pipeline::Pipeline;
-pub use recode::Utf16;
+pub use recode::{UnknownEncoding, Utf16, read_encoding};
 pub use refusal::Refusal;
 pub use request_options::Asked;
 pub use source::{
@@ -100,6 +100,9 @@ pub use source::{
 };
 pub use split::without_leading_nuls;
 pub use stage::{Event, Files, NoFiles, NoNames, Resolver, Stage, StageContext, StageOutcome, Summary, SummaryValue};
+pub use stages::threat::list::{Feed, ListContent, ListError, ThreatList};
+pub use time::date_memory::Dates;
+pub use time::prefix::DateOrder;
 pub use time::strftime::check as check_time_format;
 pub use time::{UnknownZone, read_zone};
 pub use transforms::{Collector, Transformed, Transforms};

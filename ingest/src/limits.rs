@@ -63,7 +63,7 @@ pub const TABLE_BYTES_MAX: usize = 256 * 1024 * 1024;
 pub const TABLE_ROWS_MAX: usize = 1_000_000;
 /// Keys of a lookup table. A range of addresses counts as the networks that cover it, which can be hundreds.
 pub const TABLE_KEYS_MAX: usize = 5_000_000;
-/// Indicators of one stage, across all of its lists.
+/// Indicators of one list.
 pub const INDICATORS_MAX: usize = 2_000_000;
 /// Lists of indicators of one stage.
 pub const INDICATOR_LISTS_MAX: usize = 64;

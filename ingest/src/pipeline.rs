@@ -16,6 +16,7 @@ use std::sync::{Arc, OnceLock};
 use vigil_model::tree::{Content, Fault, Node};
 use vigil_model::{RecordBuilder, Timestamp, Value};
 
+use crate::ThreatList;
 use crate::event::MESSAGE;
 use crate::limits::STAGES_MAX;
 use crate::span_structure::SpanStructure;
@@ -187,6 +188,11 @@ impl Pipeline {
         for step in &self.steps {
             step.stage.summaries(now, last, &mut |summary| each(self.scrubbed(&summary, now)));
         }
+    }
+
+    /// Returns the lists of its `threat` stages.
+    pub fn threat_lists(&self) -> impl Iterator<Item = Arc<ThreatList>> {
+        self.steps.iter().flat_map(|step| step.stage.threat_lists())
     }
 
     fn scrubbed(&self, summary: &Summary, now: Timestamp) -> Summary {

@@ -1,11 +1,35 @@
-//! Transcodes UTF-16 bodies, as Windows programs write them, to UTF-8.
+//! Transcodes bodies to UTF-8: from UTF-16, as Windows programs write it, or from the encoding that a source names.
 //!
 //! UTF-16 is detected by a byte order mark, or by a zero in every other one of the first bytes.
 
 use std::borrow::Cow;
 
+use encoding_rs::Encoding;
+
 /// Number of bytes needed to detect the encoding.
 const SNIFF_BYTES: usize = 4;
+
+/// No supported encoding has this name.
+#[derive(Debug, thiserror::Error)]
+#[error("`{0}` is not an encoding such as windows-1251, shift_jis or gbk; UTF-16 is detected without this option")]
+pub struct UnknownEncoding(String);
+
+/// Looks up an encoding by one of the names that browsers know. Its line feeds must be those of ASCII.
+pub fn read_encoding(name: &str) -> Result<&'static Encoding, UnknownEncoding> {
+    let found = Encoding::for_label(name.as_bytes()).filter(|encoding| encoding.is_ascii_compatible());
+    found.ok_or_else(|| UnknownEncoding(name.to_owned()))
+}
+
+/// Guesses the encoding of a text that is neither UTF-8 nor UTF-16. It may end within a character.
+pub(crate) fn suspected_encoding(head: &[u8]) -> Option<&'static Encoding> {
+    let is_invalid = std::str::from_utf8(head).is_err_and(|error| error.error_len().is_some());
+    if !is_invalid || head.contains(&0) || is_utf16(head).is_some() {
+        return None;
+    }
+    let mut detector = chardetng::EncodingDetector::new();
+    detector.feed(head, false);
+    Some(detector.guess(None, false))
+}
 
 /// The byte order of UTF-16.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,36 +57,45 @@ impl Utf16 {
 /// Transcodes the chunks of one body.
 pub(crate) enum Recoder {
     /// Too few bytes have arrived to detect the encoding.
-    Start(Vec<u8>),
+    Start(Vec<u8>, Option<&'static Encoding>),
     /// No transcoding is needed.
     Same,
     /// Transcoding from UTF-16. An odd byte or half a surrogate pair may wait for the next chunk.
     Utf16 { big_endian: bool, rest: Vec<u8> },
-}
-
-impl Default for Recoder {
-    fn default() -> Recoder {
-        Recoder::Start(Vec::new())
-    }
+    /// Transcoding from the encoding that a source names.
+    Named(Box<encoding_rs::Decoder>),
 }
 
 impl Recoder {
+    pub(crate) fn new(encoding: Option<&'static Encoding>) -> Recoder {
+        Recoder::Start(Vec::new(), encoding)
+    }
+
+    fn of_named(encoding: Option<&'static Encoding>) -> Recoder {
+        encoding.map_or(Recoder::Same, |encoding| Recoder::Named(Box::new(encoding.new_decoder())))
+    }
+
     /// Returns the next bytes as UTF-8.
     pub(crate) fn feed<'b>(&mut self, bytes: &'b [u8]) -> Cow<'b, [u8]> {
         match self {
             Recoder::Same => Cow::Borrowed(bytes),
-            Recoder::Start(start) if start.len() + bytes.len() < SNIFF_BYTES => {
+            Recoder::Start(start, _) if start.len() + bytes.len() < SNIFF_BYTES => {
                 start.extend_from_slice(bytes);
                 Cow::Borrowed(&[])
             }
-            Recoder::Start(start) => {
+            Recoder::Start(start, encoding) => {
                 let whole = if start.is_empty() { Cow::Borrowed(bytes) } else { Cow::Owned([start, bytes].concat()) };
-                let Some(big_endian) = is_utf16(&whole) else {
-                    *self = Recoder::Same;
-                    return whole;
+                *self = match is_utf16(&whole) {
+                    Some(big_endian) => Recoder::Utf16 { big_endian, rest: Vec::new() },
+                    None => Recoder::of_named(*encoding),
                 };
-                *self = Recoder::Utf16 { big_endian, rest: Vec::new() };
-                Cow::Owned(self.feed(&whole).into_owned())
+                if self.recodes() { Cow::Owned(self.feed(&whole).into_owned()) } else { whole }
+            }
+            Recoder::Named(decoder) => {
+                let room = decoder.max_utf8_buffer_length(bytes.len()).expect("a chunk is far from filling the memory");
+                let mut text = String::with_capacity(room);
+                let (_all_read, _, _) = decoder.decode_to_string(bytes, &mut text, false);
+                Cow::Owned(text.into_bytes())
             }
             Recoder::Utf16 { big_endian, rest } => {
                 rest.extend_from_slice(bytes);
@@ -73,13 +106,13 @@ impl Recoder {
         }
     }
 
-    /// Returns the bytes that wait for detection. If there are any, later input is passed through unchanged.
+    /// Returns the bytes that wait for detection. If there are any, the input is not UTF-16.
     pub(crate) fn flush(&mut self) -> Vec<u8> {
         match self {
-            Recoder::Start(start) if !start.is_empty() => {
+            Recoder::Start(start, encoding) if !start.is_empty() => {
                 let start = std::mem::take(start);
-                *self = Recoder::Same;
-                start
+                *self = Recoder::of_named(*encoding);
+                self.feed(&start).into_owned()
             }
             _ => Vec::new(),
         }
@@ -92,7 +125,7 @@ impl Recoder {
 
     /// Whether the body is in an encoding other than UTF-8.
     pub(crate) fn recodes(&self) -> bool {
-        matches!(self, Recoder::Utf16 { .. })
+        matches!(self, Recoder::Utf16 { .. } | Recoder::Named(_))
     }
 }
 
@@ -132,7 +165,7 @@ mod tests {
     use super::*;
 
     fn recoded(bytes: &[u8], piece: usize) -> Vec<u8> {
-        let mut recoder = Recoder::default();
+        let mut recoder = Recoder::new(None);
         let mut out: Vec<u8> = bytes.chunks(piece).flat_map(|piece| recoder.feed(piece).into_owned()).collect();
         out.extend(recoder.flush());
         out

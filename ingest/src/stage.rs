@@ -7,6 +7,7 @@ use vigil_model::limits::{FIELD_NAME_BYTES_MAX, RECORD_BYTES_MAX, RECORD_FIELDS_
 use vigil_model::tree::{Fault, Node};
 use vigil_model::{RecordBuilder, Timestamp, Value};
 
+use crate::ThreatList;
 use crate::UserFormat;
 use crate::scrub::Scrubber;
 
@@ -79,6 +80,11 @@ pub trait Stage: Send + Sync {
     /// Returns its scrubber, if it scrubs and is enabled.
     fn scrubber(&self) -> Option<&Scrubber> {
         None
+    }
+
+    /// Returns its lists of indicators.
+    fn threat_lists(&self) -> Vec<Arc<ThreatList>> {
+        Vec::new()
     }
 
     /// Returns the name of the plugin that it stands for.

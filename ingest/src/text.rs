@@ -25,8 +25,19 @@ pub(crate) fn text_of(line: &[u8]) -> (Cow<'_, str>, Option<&'static str>) {
     }
     match windows_1252(line) {
         Some(text) => (Cow::Owned(text), Some(WINDOWS_1252)),
-        None => (String::from_utf8_lossy(line), Some(INVALID_UTF8)),
+        None => (Cow::Owned(with_private_use(line)), Some(INVALID_UTF8)),
     }
+}
+
+/// Turns each invalid byte into U+F700 plus its value, from which it can be recovered. Unlike an escape such as `\xe0`,
+/// that does not run into a secret after it, which scrubbing would then miss.
+fn with_private_use(line: &[u8]) -> String {
+    let mut text = String::with_capacity(line.len());
+    for chunk in line.utf8_chunks() {
+        text.push_str(chunk.valid());
+        text.extend(chunk.invalid().iter().filter_map(|byte| char::from_u32(0xf700 + u32::from(*byte))));
+    }
+    text
 }
 
 /// Decodes a line and strips terminal colours, which would hide timestamps and levels.
@@ -64,9 +75,9 @@ mod tests {
             (&b"plain"[..], "plain", None),
             ("é".as_bytes(), "é", None),
             (b"Fu\xdfg\xe4nger \x96 5 \x80", "Fußgänger – 5 €", Some(WINDOWS_1252)),
-            (b"caf\xc3\xa9 caf\xe9", "café caf\u{fffd}", Some(INVALID_UTF8)),
-            (b"a\xff", "a\u{fffd}", Some(INVALID_UTF8)),
-            (b"\xd0 \x81", "\u{fffd} \u{fffd}", Some(INVALID_UTF8)),
+            (b"caf\xc3\xa9 caf\xe9", "café caf\u{f7e9}", Some(INVALID_UTF8)),
+            (b"a\xff", "a\u{f7ff}", Some(INVALID_UTF8)),
+            (b"\xd0 \x81", "\u{f7d0} \u{f781}", Some(INVALID_UTF8)),
         ] {
             assert_eq!(text_of(line), (text.into(), problem), "{text}");
         }

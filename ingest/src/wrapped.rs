@@ -1,15 +1,20 @@
 //! Unwraps documents that hold their events in a list, such as `{"Records":[…]}` from AWS, Azure, OpenTelemetry and
 //! most web APIs.
 //!
-//! Each element is an event, and members beside the list are dropped. An object stays one event if it has its own time
+//! Each element is an event, and also gets the members beside the list. An object stays one event if it has its own time
 //! or message, or its own data beside a list whose elements have no time (an order with its items).
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde_json::value::RawValue;
+use vigil_model::limits::NESTING_MAX;
+use vigil_model::{RecordBuilder, Timestamp, Value};
 
+use crate::event::time_names::TimeRank;
+use crate::json::fields_of_json;
 use crate::scan::Scanner;
+use crate::time::{self, SourceZone};
 
 /// Members that hold events or nested wrapper documents.
 const LISTS: [&str; 15] = [
@@ -30,7 +35,8 @@ const LISTS: [&str; 15] = [
     "data",
 ];
 /// Other members that a wrapper document may start with.
-const FRONT: [&str; 11] = [
+const FRONT: [&str; 12] = [
+    "logGroup",
     "resource",
     "scope",
     "nextToken",
@@ -71,6 +77,19 @@ const FRONT_BYTES_MAX: usize = 16 * 1024;
 const OF_EVENTS: [&str; 9] =
     ["time", "timestamp", "@timestamp", "_time", "ts", "message", "msg", "eventTime", "requestReceivedTimestamp"];
 
+/// An envelope is copied into each event if it has at most this many times the event's size, within these bounds.
+const SHARED_RATIO_MAX: usize = 16;
+const SHARED_BYTES: (usize, usize) = (1024, 16 * 1024);
+const SHARED_FIELDS_MAX: usize = 128;
+
+/// A document that is taken apart.
+pub(crate) struct Wrapped<'d> {
+    /// At least one.
+    pub(crate) events: Vec<&'d RawValue>,
+    /// The document without its list.
+    pub(crate) envelope: String,
+}
+
 /// Whether a document begins like one that wraps a list.
 pub(crate) fn may_wrap(document: &[u8]) -> bool {
     let Some((first, value)) = first_member(document) else { return false };
@@ -84,33 +103,54 @@ fn first_member(document: &[u8]) -> Option<(&str, &[u8])> {
     member(document.trim_ascii_start().strip_prefix(b"{")?)
 }
 
-/// Returns the elements of the document's list, or `None` if the document is itself an event.
-pub(crate) fn elements(document: &[u8]) -> Option<Vec<&RawValue>> {
+/// Returns `None` if the document is itself an event.
+pub(crate) fn open(document: &[u8]) -> Option<Wrapped<'_>> {
+    open_within(document, NESTING_MAX)
+}
+
+fn open_within(document: &[u8], levels: usize) -> Option<Wrapped<'_>> {
     if !may_wrap(document) {
         return None;
     }
     let (first, _) = first_member(document)?;
-    let members: BTreeMap<Cow<'_, str>, &RawValue> = serde_json::from_slice(document).ok()?;
+    let mut members: BTreeMap<Cow<'_, str>, &RawValue> = serde_json::from_slice(document).ok()?;
     if OF_EVENTS.iter().any(|name| members.contains_key(*name)) {
         return None;
     }
     let known = LISTS.iter().copied().find(|name| members.get(*name).is_some_and(|list| holds_objects(list.get())));
     let name = known.unwrap_or(first);
-    let list = members.get(name)?;
-    // An order with its items is one event, and its other members must not be lost.
-    let alone = members
-        .keys()
-        .map(|other| &**other)
-        .all(|other| other == name || FRONT.contains(&other) || ENVELOPE.contains(&other));
+    let list = members.remove(name)?;
+    // An order with its items is one event.
+    let alone = members.keys().map(|other| &**other).all(|other| FRONT.contains(&other) || ENVELOPE.contains(&other));
     let timed = || begins_with_event(list.get().as_bytes());
     let holds_events = if known.is_some() { alone || timed() } else { alone && timed() };
     if !holds_events {
         return None;
     }
-    match list.get().starts_with('{') {
-        true => elements(list.get().as_bytes()),
-        false => serde_json::from_str(list.get()).ok(),
+    if !list.get().starts_with('{') {
+        let events: Vec<&RawValue> = serde_json::from_str(list.get()).ok()?;
+        let envelope = serde_json::to_string(&members).ok()?;
+        return (!events.is_empty()).then_some(Wrapped { events, envelope });
     }
+    let Wrapped { events, envelope } = open_within(list.get().as_bytes(), levels.checked_sub(1)?)?;
+    let mut members: BTreeMap<Cow<'_, str>, &RawValue> = members;
+    if envelope != "{}" {
+        members.insert(name.into(), serde_json::from_str(&envelope).ok()?);
+    }
+    Some(Wrapped { events, envelope: serde_json::to_string(&members).ok()? })
+}
+
+/// Returns the fields of an envelope, unless it is too large to be copied into events of this size.
+pub(crate) fn shared_fields(envelope: &[u8], event_bytes: usize) -> Option<RecordBuilder> {
+    if envelope.len() > (SHARED_RATIO_MAX * event_bytes).clamp(SHARED_BYTES.0, SHARED_BYTES.1) {
+        return None;
+    }
+    fields_of_json(std::str::from_utf8(envelope).ok()?).ok().filter(|fields| fields.len() <= SHARED_FIELDS_MAX)
+}
+
+/// Makes an object of the members before a list, given the document up to [`list_start`]. No list's name has a comma.
+pub(crate) fn before_list(front: &[u8]) -> Vec<u8> {
+    memchr::memrchr(b',', front).map_or_else(|| b"{}".to_vec(), |comma| [&front[..comma], b"}"].concat())
 }
 
 /// Returns the offset at which the event list opens, given the first bytes of a document.
@@ -148,20 +188,33 @@ fn holds_objects(value: &str) -> bool {
     is_list(value.as_bytes()) || first.is_some_and(|(name, _)| LISTS.contains(&name) || FRONT.contains(&name))
 }
 
-/// Returns whether the first element of a list has a member with a timestamp-like name.
+/// Returns whether the first element of a list has a time of its own.
 fn begins_with_event(list: &[u8]) -> bool {
-    let names = || {
-        let first = list
-            .strip_prefix(b"[")?
-            .trim_ascii_start()
-            .strip_prefix(b"{")
-            .map(|inner| &list[list.len() - inner.len() - 1..])?;
-        serde_json::from_slice::<BTreeMap<String, &RawValue>>(&first[..Scanner::default().advance(first)?]).ok()
+    let first = || {
+        let elements = list.strip_prefix(b"[")?.trim_ascii_start();
+        let end = Scanner::default().advance(Some(elements).filter(|elements| elements.starts_with(b"{"))?)?;
+        fields_of_json(std::str::from_utf8(&elements[..end]).ok()?).ok()
     };
-    let is_time = |name: &str| {
-        ["time", "date", "created"].iter().any(|part| name.contains(part)) || ["ts", "published"].contains(&name)
-    };
-    names().is_some_and(|names| names.keys().any(|name| is_time(&name.to_ascii_lowercase())))
+    first().is_some_and(|fields| {
+        fields.iter().any(|(name, value)| is_event_time(name, value) || is_timestamp(name, value))
+    })
+}
+
+/// Whether both name and value are those of a time, whatever it is the time of.
+fn is_timestamp(name: &str, value: Value<'_>) -> bool {
+    let name = name.to_ascii_lowercase();
+    let is_readable = |text: &str| text.contains(':') && time::any(text, Timestamp(0), &SourceZone::utc()).is_some();
+    ["time", "timestamp", "date"].iter().any(|end| name.ends_with(end)) && value.as_str().is_some_and(is_readable)
+}
+
+/// Whether a field may give an event its time.
+pub(crate) fn is_event_time(name: &str, value: Value<'_>) -> bool {
+    match (TimeRank::of(name), value) {
+        (None, _) => false,
+        (Some(TimeRank::Sure(_)), Value::Str(_)) => true,
+        (_, Value::Str(text)) => time::any(text, Timestamp(0), &SourceZone::utc()).is_some(),
+        (_, number) => time::read(number, false, &SourceZone::utc()).is_some(),
+    }
 }
 
 #[cfg(test)]
@@ -169,7 +222,7 @@ mod tests {
     use super::*;
 
     fn texts(document: &str) -> Option<Vec<&str>> {
-        elements(document.as_bytes()).map(|elements| elements.into_iter().map(RawValue::get).collect())
+        open(document.as_bytes()).map(|wrapped| wrapped.events.into_iter().map(RawValue::get).collect())
     }
 
     #[test]
@@ -177,12 +230,12 @@ mod tests {
         assert_eq!(texts(r#"{"Records": [ {"a":1}, {"b":[2]}]}"#), Some(vec![r#"{"a":1}"#, r#"{"b":[2]}"#]));
         assert_eq!(texts(r#"{"took":3,"hits":{"total":1,"hits":[{"_id":"x"}]}}"#), Some(vec![r#"{"_id":"x"}"#]));
         assert_eq!(texts(r#"{"count":1,"value":[{"a":1}]}"#), Some(vec![r#"{"a":1}"#]));
-        assert_eq!(texts(r#"{"alerts":[{"time":1}],"page":1}"#), Some(vec![r#"{"time":1}"#]));
+        assert_eq!(texts(r#"{"alerts":[{"time":1785585600}],"page":1}"#), Some(vec![r#"{"time":1785585600}"#]));
         assert_eq!(texts(r#"{"status":"ok","data":[{"a":1}]}"#), Some(vec![r#"{"a":1}"#]));
         for event in [
             r#"{"items":[{"sku":1}],"order":7}"#,
             r#"{"tags":[{"a":1}]}"#,
-            r#"{"steps":[{"time":1}],"job":7}"#,
+            r#"{"steps":[{"time":1785585600}],"job":7}"#,
             r#"{"events":[{"a":1}],"time":"2026-08-01T12:00:00Z"}"#,
             r#"{"a":1,"events":[{"a":1}]}"#,
             r#"{"records":["a"]}"#,

@@ -38,6 +38,8 @@ mod source_names;
 mod sources;
 mod spans;
 mod sync_interval;
+mod threat_lists;
+mod unit_hints;
 mod verified;
 mod web;
 mod writer_filters;

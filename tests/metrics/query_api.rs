@@ -110,3 +110,21 @@ fn errors_have_a_type_and_a_position() {
         400 bad_data: invalid parameter "match[]": 1:1: expected a series selector, such as up{job="api"}
     "#]].assert_eq(&errors.concat());
 }
+
+#[test]
+fn a_matcher_may_list_thousands_of_hosts() {
+    let node = Node::start("");
+    let client = node.client();
+    let host = |number: usize| format!("web-{number}.north.prod.example.com:9100");
+    client.remote_write(
+        &[7, 299, 9_999].map(|number| Series::new("load", &[("instance", &host(number))]).sample(NOON, 1.0)),
+    );
+    for (count, dot) in [(300, "."), (5_000, "."), (5_000, r"\\.")] {
+        let list = (0..count).map(host).collect::<Vec<_>>().join("|").replace('.', dot);
+        let query = format!("10*sum(load{{instance=~\"({list})\"}})-sum(load{{instance!~\"({list})\"}})");
+        let form = format!("time={NOON_SECONDS}&query={query}");
+        let headers = [("content-type", "application/x-www-form-urlencoded")];
+        let answer = client.post("/api/v1/query", &headers, form.as_bytes()).expect("reachable").json();
+        assert_eq!(answer["data"]["result"][0]["value"][1], "19", "{answer}");
+    }
+}

@@ -105,6 +105,8 @@ impl Display for Matcher<'_> {
             TextTest::NotEqual(value) => write!(f, "{name}!={}", Quoted(value)),
             TextTest::Matches(regex) => write!(f, "{name}=~{}", Quoted(regex.text())),
             TextTest::NotMatches(regex) => write!(f, "{name}!~{}", Quoted(regex.text())),
+            TextTest::Listed(list) => write!(f, "{name}=~{}", Quoted(list.text())),
+            TextTest::NotListed(list) => write!(f, "{name}!~{}", Quoted(list.text())),
         }
     }
 }

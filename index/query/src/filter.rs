@@ -54,7 +54,8 @@ impl Filter {
         }
     }
 
-    pub(crate) fn into_and_parts(self) -> Vec<Filter> {
+    /// Returns the conditions that must all hold.
+    pub fn into_and_parts(self) -> Vec<Filter> {
         if let Filter::And(parts) = self { parts } else { vec![self] }
     }
 

@@ -41,9 +41,7 @@ impl Query {
     pub fn hints(&self, text: &str, found: bool) -> Vec<String> {
         let mut hints = columns::missing(&self.pipes);
         hints.extend(self.pipes.iter().filter_map(of_round));
-        let later =
-            self.pipes.iter().filter_map(|pipe| if let Pipe::Where(filter) = pipe { Some(filter) } else { None });
-        let filters: Vec<&Filter> = [&self.filter].into_iter().chain(later).collect();
+        let filters: Vec<&Filter> = self.filters().collect();
         hints.extend(wording::hints(text, &filters, found));
         for filter in filters {
             hints.extend(of_left_out(filter));
@@ -69,6 +67,13 @@ impl Query {
             hints.extend(of_times(parts).or_else(|| of_missing_bar(parts)));
         }
         hints
+    }
+
+    /// Returns the first filter and that of each `where`.
+    fn filters(&self) -> impl Iterator<Item = &Filter> {
+        let later =
+            self.pipes.iter().filter_map(|pipe| if let Pipe::Where(filter) = pipe { Some(filter) } else { None });
+        [&self.filter].into_iter().chain(later)
     }
 
     /// `| unpack_json | where request_host:x`: Loki joins the names of nested objects with `_`.

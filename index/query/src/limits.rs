@@ -2,6 +2,8 @@
 
 /// Bytes of one query text.
 pub const QUERY_BYTES_MAX: usize = 64 * 1024;
+/// Bytes of a PromQL query with its quoted texts, which may list thousands of hosts several times.
+pub const PROMQL_BYTES_MAX: usize = 1024 * 1024;
 /// Nesting depth of parentheses in a query.
 pub const QUERY_DEPTH_MAX: usize = 64;
 /// Nesting depth of a tree that another member sends. One pair of parentheses can add three levels.

@@ -51,6 +51,7 @@ impl Lookahead {
         let mut decision = self.decision.clone();
         if let Some(Evidence::Proves(order)) = self.found {
             decision.layout.order = order;
+            decision.layout.is_order_proven = true;
             decision.why = decision.why.replace(UNCERTAIN, "");
         }
         decision

@@ -38,7 +38,7 @@ struct Heuristic {
 
 /// Text formats, most specific first.
 const TEXT: [Heuristic; 7] = [
-    Heuristic { format: Format::Cef, may: |line| line.contains("CEF:"), is: any },
+    Heuristic { format: Format::Cef, may: |line| line.contains("CEF:") || formats::is_unmarked_cef(line), is: any },
     Heuristic { format: Format::Leef, may: |line| line.contains("LEEF:"), is: any },
     Heuristic { format: Format::Syslog, may: may_be_syslog, is: is_syslog },
     Heuristic { format: Format::Access, may: |line| line.contains("] \""), is: any },

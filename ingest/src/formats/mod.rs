@@ -29,8 +29,10 @@ pub(crate) mod table;
 mod w3c;
 pub(crate) mod windows;
 
+pub(crate) use cef::lacks_mark as is_unmarked_cef;
 pub(crate) use logfmt::is_certain as is_logfmt;
 use vigil_model::Timestamp;
+use vigil_model::limits::NESTING_MAX;
 
 use crate::draft::{Draft, Mismatch};
 use crate::event::EventWriter;
@@ -122,10 +124,31 @@ impl Sink<'_> {
     pub(crate) fn json(&mut self, number: u64, bytes: &[u8]) {
         if wrapped::may_wrap(bytes)
             && let Ok(document) = std::str::from_utf8(bytes)
-            && let Some(events) = wrapped::elements(numbers::quote_non_finite(document).as_bytes())
+            && self.writer.envelopes.len() < NESTING_MAX
+            && let Some(wrapped) = wrapped::open(numbers::quote_non_finite(document).as_bytes())
         {
-            return events.into_iter().for_each(|event| self.json(number, event.get().as_bytes()));
+            self.enter_envelope(number, wrapped.envelope.as_bytes(), bytes.len() / wrapped.events.len());
+            wrapped.events.into_iter().for_each(|event| self.json(number, event.get().as_bytes()));
+            return self.leave_envelope();
         }
+        self.object(number, bytes);
+    }
+
+    /// Has the following events share the members of a JSON object. If that would multiply their size, which is about
+    /// `event_bytes`, the object becomes an event of its own.
+    fn enter_envelope(&mut self, number: u64, envelope: &[u8], event_bytes: usize) {
+        let shared = wrapped::shared_fields(envelope, event_bytes);
+        if shared.is_none() {
+            self.object(number, envelope);
+        }
+        self.writer.envelopes.push(shared.unwrap_or_default());
+    }
+
+    fn leave_envelope(&mut self) {
+        self.writer.envelopes.pop();
+    }
+
+    fn object(&mut self, number: u64, bytes: &[u8]) {
         self.writer.number = number;
         if let Err(refusal) = self.writer.json(bytes, self.now, self.batch) {
             self.batch.reject(number, &refusal);

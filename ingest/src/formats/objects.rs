@@ -5,13 +5,14 @@
 //! offset of the error. In a stream, where errors cannot be reported to the sender, malformed input is stored as text,
 //! line by line, up to the next object.
 //!
-//! In a document too large to buffer, the list of events is parsed element by element.
+//! In a document too large to buffer, the list of events is parsed element by element. The members after it come too late
+//! for those events, and become one of their own.
 
 use super::{Framing, Sink};
 use crate::limits::LINE_BYTES_MAX;
 use crate::partial_input::{Carry, KEPT_BYTES};
 use crate::scan::Scanner;
-use crate::{Refusal, list_start};
+use crate::{Refusal, list_start, wrapped};
 
 pub(super) struct Objects {
     /// Whether the objects are in an array.
@@ -82,13 +83,18 @@ impl Objects {
             if matches!(list.place, Place::Closed) {
                 self.count = list.count;
                 self.list = None;
+                sink.leave_envelope();
             }
             return used;
         }
         match self.place {
             Place::Tail(mut scanner) => {
                 let end = scanner.advance(bytes);
-                self.place = if end.is_some() { self.after_element() } else { Place::Tail(scanner) };
+                self.place = Place::Tail(scanner);
+                match end {
+                    Some(end) => self.end_tail(&bytes[..end], sink),
+                    None => self.carry.keep(bytes),
+                }
                 end.unwrap_or(bytes.len())
             }
             Place::Broken if self.lenient => self.text(bytes, sink),
@@ -200,6 +206,7 @@ impl Objects {
         };
         let mut scanner = Scanner::default();
         scanner.advance(&document[..start]);
+        sink.enter_envelope(self.count, &wrapped::before_list(&document[..start]), 0);
         let count = self.count - 1;
         let offset = self.offset - self.carry.bytes().len() as u64 + start as u64;
         self.list = Some(Box::new(Objects { nested: true, count, offset, ..Objects::array(self.lenient) }));
@@ -221,6 +228,16 @@ impl Objects {
         self.listless = false;
         match self.carry.complete(tail) {
             Ok(element) => sink.json(self.count, element.trim_ascii_end()),
+            Err(overlong) => sink.overlong(self.count, &overlong),
+        }
+        self.carry.clear();
+    }
+
+    fn end_tail(&mut self, end: &[u8], sink: &mut Sink<'_>) {
+        self.place = self.after_element();
+        match self.carry.complete(end).map(|tail| tail.trim_ascii_start().strip_prefix(b",")) {
+            Ok(Some(members)) => sink.json(self.count, &[b"{", members].concat()),
+            Ok(None) => {}
             Err(overlong) => sink.overlong(self.count, &overlong),
         }
         self.carry.clear();

@@ -14,7 +14,7 @@ use crate::multiline::Multiline;
 use crate::option_error::OptionError;
 use crate::pipeline::Pipeline;
 use crate::stage::StageContext;
-use crate::{Counts, DecoderConfig, Format, UserFormat, pattern};
+use crate::{Counts, DateOrder, Dates, DecoderConfig, Format, UserFormat, pattern};
 use vigil_model::tree::Options;
 
 /// Parses `sources:` (a map by name) and `pipeline:` (the stages of every source that lists none). Errors go to
@@ -188,6 +188,18 @@ fn described<'t>(
         ..labelled
     };
     decoder_config.zone = options.read("zone", crate::read_zone).unwrap_or(TimeZone::UTC);
+    decoder_config.dates = match options.read("date_order", str::parse::<DateOrder>) {
+        Some(order) => Dates::Stated(order),
+        None if input_kind == InputKind::File => Dates::Remembered(Arc::default()),
+        None => Dates::Guessed,
+    };
+    // The protocols of the other inputs prescribe UTF-8.
+    if matches!(
+        input_kind,
+        InputKind::File | InputKind::Stdin | InputKind::Socket | InputKind::Syslog | InputKind::Relp
+    ) {
+        decoder_config.encoding = options.read("encoding", crate::read_encoding);
+    }
     decoder_config.multiline = multiline(decoder_config.format, options);
     *stages = options.node("pipeline");
     Source { spec, decoder_config }

@@ -23,7 +23,7 @@ pub(crate) mod scrub;
 mod set;
 #[cfg(test)]
 pub(crate) mod testing;
-mod threat;
+pub(crate) mod threat;
 
 use crate::stage::Kind;
 

@@ -9,6 +9,7 @@
 
 pub(crate) mod civil;
 pub(crate) mod clf;
+pub(crate) mod date_memory;
 pub(crate) mod java;
 pub(crate) mod month_first;
 pub(crate) mod order;
@@ -78,10 +79,19 @@ fn read_text(text: &str, zone: &SourceZone) -> Option<Timestamp> {
     if text.len() > TIME_TEXT_BYTES_MAX {
         return None;
     }
-    rfc3339(text.as_bytes(), zone).or_else(|| number(text, false)).or_else(|| by_library(text, zone))
+    rfc3339(text.as_bytes(), zone)
+        .or_else(|| number(text, false))
+        .or_else(|| by_library(text, zone))
+        .or_else(|| dotnet(text))
 }
 
-fn is_plausible(number: i64) -> bool {
+/// Parses `/Date(1785585600000)/`. An offset after the number does not change the instant.
+fn dotnet(text: &str) -> Option<Timestamp> {
+    let inner = text.strip_prefix("/Date(")?.strip_suffix(")/")?;
+    number(inner.split(['+', '-']).next()?, false)
+}
+
+pub(crate) fn is_plausible(number: i64) -> bool {
     number.unsigned_abs() >= PLAUSIBLE_SECONDS_MIN
 }
 

@@ -1,7 +1,7 @@
 //! Infers the order of day and month from a date, and limits how long parsing waits for an unambiguous one.
 //!
-//! Logs and tables are read ahead for up to 1 MiB or two seconds. Without evidence the month comes first; a later date
-//! that proves the other order switches it from there on.
+//! Logs and tables are read ahead for up to 1 MiB or two seconds. Without evidence, the
+//! [memory](super::date_memory) of the input decides.
 
 use vigil_model::Timestamp;
 

@@ -13,11 +13,12 @@ use vigil_model::Timestamp;
 
 use super::SourceZone;
 use super::civil::{self, Civil, Zone};
+use super::date_memory::NumericDate;
 use super::{NANOS, nine_digits, two};
 
 /// Which component comes first in an all-numeric date that does not start with a four-digit year.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum DateOrder {
+pub enum DateOrder {
     /// `8/1/2026`
     #[default]
     Month,
@@ -25,6 +26,24 @@ pub(crate) enum DateOrder {
     Day,
     /// `26/08/01`
     Year,
+}
+
+/// A text is not the name of a [`DateOrder`].
+#[derive(Debug, thiserror::Error)]
+#[error("`{0}` is none of day-first, month-first and year-first")]
+pub struct UnknownDateOrder(String);
+
+impl std::str::FromStr for DateOrder {
+    type Err = UnknownDateOrder;
+
+    fn from_str(name: &str) -> Result<DateOrder, UnknownDateOrder> {
+        match name {
+            "day-first" => Ok(DateOrder::Day),
+            "month-first" => Ok(DateOrder::Month),
+            "year-first" => Ok(DateOrder::Year),
+            _ => Err(UnknownDateOrder(name.to_owned())),
+        }
+    }
 }
 
 /// Abbreviations shared by several zones. They are consumed as part of the timestamp, but the source's zone is used.
@@ -97,6 +116,10 @@ impl Clock<'_> {
         if *has_year { civil.at(zone.as_ref(), self.zone) } else { civil.near(self.now, zone.as_ref(), self.zone) }
     }
 
+    fn order_of(&self, date: &NumericDate) -> DateOrder {
+        self.zone.dates.as_ref().map_or(self.order, |dates| dates.order_of(date, self.order, self.now))
+    }
+
     /// Parses a date that starts with a digit.
     fn date<'t>(&self, text: &'t str) -> Option<(TimestampParts, &'t str)> {
         let (first, digits, rest) = number(text, 8)?;
@@ -123,18 +146,30 @@ impl Clock<'_> {
                 }
                 let Some((third, third_digits, rest)) = rest.strip_prefix(separator).and_then(|rest| number(rest, 4))
                 else {
-                    let (month, day) = if self.order == DateOrder::Day { (second, first) } else { (first, second) };
-                    let civil = Civil { month, day, ..Civil::default() };
                     // `12.30` alone is a number.
                     let sure = separator != '.' || rest.trim_start_matches('.').starts_with(' ') && has_seconds(rest);
-                    return (digits == 2 && sure).then_some((
-                        TimestampParts { civil, ..TimestampParts::default() },
-                        if separator == '.' { rest.trim_start_matches('.') } else { rest },
-                    ));
+                    if digits != 2 || !sure {
+                        return None;
+                    }
+                    // Without a time of day, `13/04` may be a ratio, from which nothing must be learned.
+                    let date = NumericDate { first, second, year: None, has_century: false };
+                    let order =
+                        if rest.bytes().take(6).any(|byte| byte == b':') { self.order_of(&date) } else { self.order };
+                    let (month, day) = if order == DateOrder::Day { (second, first) } else { (first, second) };
+                    let civil = Civil { month, day, ..Civil::default() };
+                    let rest = if separator == '.' { rest.trim_start_matches('.') } else { rest };
+                    return Some((TimestampParts { civil, ..TimestampParts::default() }, rest));
                 };
                 let year = if third_digits == 2 { century(third) } else { third };
-                let date = match self.order {
-                    _ if digits == 4 => dated(first, second, third),
+                if digits == 4 {
+                    return Some((dated(first, second, third), rest));
+                }
+                // Nothing must be learned from an address or a version, such as `10.20.30.40`.
+                let has_century = (1_900..2_200).contains(&third);
+                let is_date = has_century || separator != '.' || has_seconds(rest);
+                let date = NumericDate { first, second, year: Some(year), has_century };
+                let order = if is_date { self.order_of(&date) } else { self.order };
+                let date = match order {
                     DateOrder::Day => dated(year, second, first),
                     DateOrder::Month => dated(year, first, second),
                     DateOrder::Year if third_digits > 2 => return None,

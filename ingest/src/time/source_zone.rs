@@ -7,6 +7,9 @@ use jiff::tz::{AmbiguousOffset, TimeZone};
 use vigil_model::Timestamp;
 
 use super::NANOS;
+use super::date_memory::DateMemory;
+use super::prefix::DateOrder;
+use crate::DecoderConfig;
 
 /// How far lines may be out of order, in seconds. A longer step back means that the clock was set back.
 const DISORDER_SECONDS_MAX: i64 = 60;
@@ -20,6 +23,8 @@ const TREND_SECONDS_MAX: i64 = 600;
 #[derive(Debug)]
 pub(crate) struct SourceZone {
     rules: TimeZone,
+    /// Absent while formats are detected, when each order of day and month is tried as it is.
+    pub(super) dates: Option<DateMemory>,
     /// Set if a local time of the current event occurs twice. Parsers read it as the first occurrence.
     repeated: Cell<Option<Repeated>>,
     /// The time of the previous event.
@@ -37,7 +42,32 @@ struct Repeated {
 
 impl SourceZone {
     pub(crate) fn new(rules: TimeZone) -> SourceZone {
-        SourceZone { rules, repeated: Cell::new(None), previous: None, trend: 0 }
+        SourceZone { rules, dates: None, repeated: Cell::new(None), previous: None, trend: 0 }
+    }
+
+    /// Returns the zone of an input, which also learns the order of its dates.
+    pub(crate) fn of_input(decoder_config: &DecoderConfig) -> SourceZone {
+        let dates = Some(DateMemory::new(decoder_config.dates.clone()));
+        SourceZone { dates, ..SourceZone::new(decoder_config.zone.clone()) }
+    }
+
+    /// Takes over what was learned about dates under earlier settings.
+    pub(crate) fn inherit_dates(&mut self, earlier: &mut SourceZone) {
+        if let (Some(own), Some(mut learned)) = (&mut self.dates, earlier.dates.take()) {
+            learned.setting = own.setting.clone();
+            *own = learned;
+        }
+    }
+
+    /// Notes the order that reading ahead has proven.
+    pub(crate) fn prove_order(&self, order: DateOrder) {
+        if let Some(dates) = &self.dates {
+            dates.prove(order);
+        }
+    }
+
+    pub(crate) fn replace_rules(&mut self, rules: TimeZone) -> TimeZone {
+        std::mem::replace(&mut self.rules, rules)
     }
 
     pub(crate) fn utc() -> SourceZone {
@@ -75,6 +105,9 @@ impl SourceZone {
             }
             _ => time,
         };
+        if let Some(dates) = &mut self.dates {
+            dates.note_event(time, now);
+        }
         if let Some(previous) = self.previous.replace(time) {
             let step = (seconds(time) - seconds(previous)).clamp(-STEP_SECONDS_MAX, STEP_SECONDS_MAX);
             self.trend = (self.trend + step).clamp(-TREND_SECONDS_MAX, TREND_SECONDS_MAX);

@@ -164,7 +164,7 @@ fn plain_lines_are_messages() {
     let decoder_config = DecoderConfig { source: Some("syslog".into()), ..decoder_config(Format::Lines) };
     expect![[r#"
         arrived 1970-01-01T00:00:01Z {"message": Str(" one "), "source": Str("syslog")}
-        arrived 1970-01-01T00:00:01Z {"message": Str("two �"), "parse_error": Str("invalid utf-8"), "source": Str("syslog")}
+        arrived 1970-01-01T00:00:01Z {"message": Str("two \u{f7ff}"), "parse_error": Str("invalid utf-8"), "source": Str("syslog")}
     "#]]
     .assert_eq(&show(&decoder_config, b"\xef\xbb\xbf one \r\n\n\ntwo \xff"));
 }

@@ -234,7 +234,7 @@ fn a_list_of_events_may_be_larger_than_a_line() {
                 &pieces,
                 NOW,
             );
-            assert_eq!((outcome.accepted, outcome.rejects.count()), (101, 0));
+            assert_eq!((outcome.accepted, outcome.rejects.count()), (102, 0), "`next` is an event of its own");
         }
     }
 }

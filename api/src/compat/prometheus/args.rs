@@ -8,7 +8,7 @@ use vigil_backend::{Access, Covered, FailureKind, PromqlBackend, PromqlFailure, 
 use vigil_metrics::index::TooLarge;
 use vigil_metrics::query::{ScopeError, SeriesScope, SeriesSearch, TimeSpan};
 use vigil_promql::{EvalErrorKind, LabelMatcher, Query, SyntaxError, TextTest};
-use vigil_query::limits::QUERY_REGEXES_MAX;
+use vigil_query::limits::{PROMQL_BYTES_MAX, QUERY_REGEXES_MAX};
 use vigil_query::series::SeriesError;
 
 use super::time;
@@ -32,7 +32,7 @@ impl Args {
     /// Reads the query string and the form body. Fails if the caller may see no series, whatever the parameters are.
     pub(super) async fn read(app: Arc<App>, request: Request) -> Result<Args, Failure> {
         let access = access::of(&request).clone();
-        let params = query::params(&app, request).await?;
+        let params = query::params_within(&app, request, 2 * PROMQL_BYTES_MAX).await?;
         let args = Args { now: app.backend.now().millis(), app, access, params };
         args.scope()?;
         Ok(args)

@@ -62,7 +62,7 @@ pub(super) fn routes(api: &mut Routes) {
              trailing underscore.\n\
              - In a systemd journal event (one with `__REALTIME_TIMESTAMP`), `MESSAGE` becomes `message` unless that \
              exists.\n\
-             - An event gets `parse_error` if it is a plain line whose invalid UTF-8 became U+FFFD, or if the given \
+             - An event gets `parse_error` if it is a plain line with bytes that are not valid text, or if the given \
              `time_field` is missing or is not a time.",
         );
         op.query("source").max_length(512).about("Sets `source` on events that lack it");

@@ -6,6 +6,7 @@ mod language;
 mod parsed_query;
 pub(crate) mod render;
 mod run;
+mod units;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -144,6 +145,8 @@ async fn query(State(app): State<Arc<App>>, request: Request) -> Result<Response
     let params = params(&app, request).await?;
     let order = ParsedRequest::read(&app, params, &accept, permission)?;
     let class = order.request.permitted.class();
+    let compared = if order.is_first_page && order.request.hints { order.query.compared_fields() } else { Vec::new() };
+    let probe = (!compared.is_empty()).then(|| order.request.clone());
     let mut answer = run(&app, order.request, Deadline::within(order.time_limit)).await?;
     if class == Class::Audit {
         accounts::add_names(&app, &mut answer.answer.rows);
@@ -154,17 +157,26 @@ async fn query(State(app): State<Arc<App>>, request: Request) -> Result<Response
     let nothing = answer.answer.stats.rows_matched == 0 || answer.answer.rows.is_empty();
     let found = !(order.is_first_page && answer.answer.complete && nothing);
     answer.answer.hints.extend(order.query.hints(&order.text, found));
+    if let Some(probe) = probe.filter(|_| answer.answer.hints.is_empty()) {
+        let samples = units::samples(&app, &probe, compared, &answer.answer.rows).await;
+        answer.answer.hints = order.query.unit_hints(&order.text, &samples);
+    }
     Ok(render::respond(answer, &access, order.explanation, order.format, began.elapsed()))
 }
 
 /// Reads the parameters from the query string and, if present, the body.
 pub(crate) async fn params(app: &App, request: Request) -> Result<Params, Failure> {
+    params_within(app, request, FORM_BYTES_MAX).await
+}
+
+/// Like [`params`], with another limit of the body.
+pub(crate) async fn params_within(app: &App, request: Request, bytes_max: usize) -> Result<Params, Failure> {
     let mut params = Params::of_uri(request.uri());
     let audit = request.extensions().get::<Arc<SearchAudit>>().cloned();
     if request.method() == Method::POST {
         let (parts, body) = request.into_parts();
         let kind = content_type(&parts.headers);
-        let mut reader = BodyReader::open(&parts.headers, body, FORM_BYTES_MAX, app.options.time_limit).await?;
+        let mut reader = BodyReader::open(&parts.headers, body, bytes_max, app.options.time_limit).await?;
         let bytes = match reader.collect(|_| Ok(())).await {
             Ok(bytes) => bytes,
             Err(failure) => {

@@ -78,6 +78,8 @@ impl Decoding {
             message_field: reading.message_field.clone(),
             formats: Arc::clone(&reading.settings.formats),
             zone: reading.settings.zone.clone(),
+            dates: reading.settings.dates.clone(),
+            encoding: reading.settings.encoding,
             original: reading.settings.original,
             // Lines of other formats between objects are events, too.
             lenient: true,
@@ -140,7 +142,7 @@ impl Decoding {
     }
 
     /// Returns the assumptions made to parse the first bytes.
-    pub(super) fn assumptions(&self) -> Vec<&'static str> {
+    pub(super) fn assumptions(&self) -> Vec<String> {
         vigil_ingest::assumptions(&self.head, &self.decoder_config, vigil_runtime::now())
     }
 

@@ -17,9 +17,10 @@ use clap::{Args, ValueEnum};
 use crossbeam_channel::Receiver;
 use serde_json::json;
 use vigil_client::{Exit, Failure};
-use vigil_ingest::{DecoderConfig, Format};
+use vigil_ingest::{Dates, DecoderConfig, Format};
 use vigil_model::units::{count_text, events_text, parse_duration, parse_size, size_round, span_round};
 
+use super::parse::NotationArgs;
 use crate::args::template;
 use crate::args::value_error::ValueError;
 use crate::limits::CLIENT_BATCH_BYTES_MAX;
@@ -64,9 +65,8 @@ pub(crate) struct IngestArgs {
     /// Format of that field, such as %d.%m.%Y %H:%M, if it is not a common notation
     #[arg(long, value_parser = time_format, requires = "time_field", value_name = "STRFTIME")]
     time_format: Option<String>,
-    /// Time zone for times without one, such as Europe/Berlin [default: the source's, else UTC]
-    #[arg(long, value_name = "ZONE")]
-    zone: Option<String>,
+    #[command(flatten)]
+    notation: NotationArgs,
     /// Field that holds the message (JSON)
     #[arg(long, value_name = "FIELD")]
     message_field: Option<String>,
@@ -109,7 +109,10 @@ struct ReadOptions {
 impl ReadOptions {
     /// Returns whether an option is set that is not passed to the node, so that JSON must be decoded locally too.
     fn is_local(&self) -> bool {
-        self.time_format.is_some() || self.settings.zone != DecoderConfig::default().zone
+        self.time_format.is_some()
+            || self.settings.encoding.is_some()
+            || matches!(self.settings.dates, Dates::Stated(_))
+            || self.settings.zone != DecoderConfig::default().zone
     }
 }
 
@@ -227,7 +230,7 @@ fn batches(input: Input, args: &IngestArgs) -> Result<Receiver<Result<Batch, Fai
         time_field: args.time_field.clone(),
         time_format: args.time_format.clone(),
         message_field: args.message_field.clone(),
-        settings: crate::commands::parse::local_decoder_config(args.source.as_deref(), args.zone.as_deref())?,
+        settings: crate::commands::parse::local_decoder_config(args.source.as_deref(), &args.notation)?,
         names_source: args.source.is_some(),
         size: args.batch_bytes,
     };

@@ -1,5 +1,6 @@
 //! `vigil parse`: shows how a node would parse a file, line by line and stage by stage. Nothing is sent.
 
+mod notation;
 mod trace;
 
 use std::io::Write;
@@ -14,6 +15,7 @@ use vigil_model::units::{count_text, events_text};
 use vigil_runtime::trace::{Tracer, Traces};
 use vigil_settings::{Layers, inputs, load};
 
+pub(super) use self::notation::NotationArgs;
 use crate::Context;
 use crate::args::value_error::ValueError;
 use crate::args::{ConfigFlag, template};
@@ -43,9 +45,8 @@ pub(crate) struct ParseArgs {
     /// Source whose settings are used: format, labels, stages
     #[arg(long, value_name = "NAME")]
     source: Option<String>,
-    /// Time zone for times without one, such as Europe/Berlin [default: the source's, else UTC]
-    #[arg(long, value_name = "ZONE")]
-    zone: Option<String>,
+    #[command(flatten)]
+    notation: NotationArgs,
     /// Show what each stage changed
     #[arg(long)]
     explain: bool,
@@ -64,7 +65,7 @@ pub(super) fn format(name: &str) -> Result<Format, ValueError> {
 /// Parses the files and prints their events.
 pub(crate) fn run(context: &Context, args: &ParseArgs) -> Result<Exit, Failure> {
     let decoder_config =
-        in_zone(decoder_config(&args.config, args.source.as_deref(), args.format.as_deref())?, args.zone.as_deref())?;
+        args.notation.apply(decoder_config(&args.config, args.source.as_deref(), args.format.as_deref())?)?;
     let mut exit = Exit::Ok;
     for input in open_all(&args.files, args.format.is_none(), None)? {
         let name = input.name.clone();
@@ -154,18 +155,11 @@ fn named(name: &str, formats: &[UserFormat]) -> Result<Format, ValueError> {
 }
 
 /// Returns a source's decoder config from the local settings, as far as they are valid.
-pub(super) fn local_decoder_config(source: Option<&str>, zone: Option<&str>) -> Result<DecoderConfig, Failure> {
+pub(super) fn local_decoder_config(source: Option<&str>, notation: &NotationArgs) -> Result<DecoderConfig, Failure> {
     let loaded = load(&Layers::of_process(None, Vec::new()));
     let configured = inputs(&loaded.sections, Arc::new(NoNames));
     let named = configured.sources.all().find(|known| Some(known.spec.name.as_str()) == source).cloned();
-    in_zone(named.unwrap_or_else(|| configured.sources.at(InputKind::Ingest, None)).decoder_config.clone(), zone)
-}
-
-/// Applies the time zone given on the command line, if any.
-fn in_zone(decoder_config: DecoderConfig, zone: Option<&str>) -> Result<DecoderConfig, Failure> {
-    let Some(name) = zone else { return Ok(decoder_config) };
-    let zone = vigil_ingest::read_zone(name).map_err(|why| Failure::new(Exit::Usage, why.to_string()))?;
-    Ok(DecoderConfig { zone, ..decoder_config })
+    notation.apply(named.unwrap_or_else(|| configured.sources.at(InputKind::Ingest, None)).decoder_config.clone())
 }
 
 /// Prints the events and the summary of one file.

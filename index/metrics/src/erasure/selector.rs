@@ -1,6 +1,7 @@
 //! Translates a PromQL selector to VQL, the language in which erasures are stored and sent to other members.
 
 use vigil_promql::{LabelMatcher, METRIC_NAME, TextTest, Whole};
+use vigil_query::logql::NameList;
 use vigil_query::{FieldTest, Filter};
 
 /// Returns the filter that matches the rows of exactly the selected series.
@@ -16,6 +17,8 @@ fn filter_of_matcher(LabelMatcher { label, test }: &LabelMatcher) -> Filter {
         TextTest::NotEqual(value) => equal(label, value).negated(),
         TextTest::Matches(regex) => matching(label, regex),
         TextTest::NotMatches(regex) => matching(label, regex).negated(),
+        TextTest::Listed(list) => listed(label, list),
+        TextTest::NotListed(list) => listed(label, list).negated(),
     }
 }
 
@@ -25,6 +28,10 @@ fn equal(label: &str, value: &str) -> Filter {
 }
 
 /// To PromQL, a missing label is an empty one.
+fn listed(label: &str, list: &NameList) -> Filter {
+    if list.matches("") { list.filter(label).or(equal(label, "")) } else { list.filter(label) }
+}
+
 fn matching(label: &str, regex: &Whole) -> Filter {
     let matches = Filter::field(label, FieldTest::Regex(regex.pattern().clone()));
     if regex.pattern().regex().is_match("") { matches.or(equal(label, "")) } else { matches }

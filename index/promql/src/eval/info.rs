@@ -84,7 +84,9 @@ impl InfoMatchers {
         let name_matcher = |test| LabelMatcher { label: METRIC_NAME.to_owned(), test };
         if names.is_empty() {
             names.push(name_matcher(TextTest::Equal(DEFAULT_METRIC.to_owned())));
-        } else if names.iter().all(|matcher| matches!(matcher.test, TextTest::NotEqual(_) | TextTest::NotMatches(_))) {
+        } else if names.iter().all(|matcher| {
+            matches!(matcher.test, TextTest::NotEqual(_) | TextTest::NotMatches(_) | TextTest::NotListed(_))
+        }) {
             names.push(name_matcher(TextTest::Matches(Whole::new(ANY_METRIC).expect("the pattern is valid"))));
         }
         InfoMatchers { names, data }

@@ -13,7 +13,7 @@ mod string;
 use std::ops::Range;
 
 use vigil_query::ParseError;
-use vigil_query::limits::{QUERY_BYTES_MAX, QUERY_REGEXES_MAX};
+use vigil_query::limits::{PROMQL_BYTES_MAX, QUERY_BYTES_MAX, QUERY_REGEXES_MAX};
 use vigil_query::logql::Whole;
 
 use self::lexer::{Token, TokenKind};
@@ -54,8 +54,10 @@ pub fn parse_seconds(text: &str) -> Option<f64> {
 }
 
 fn root(text: &str) -> Result<Expr> {
-    if text.len() > QUERY_BYTES_MAX {
-        return Err(ParseError::new(0..0, format!("the query is longer than {QUERY_BYTES_MAX} bytes")));
+    if text.len() > PROMQL_BYTES_MAX || bytes_outside_of_matchers(text) > QUERY_BYTES_MAX {
+        let why =
+            format!("the query is longer than {QUERY_BYTES_MAX} bytes, or {PROMQL_BYTES_MAX} with its lists of names");
+        return Err(ParseError::new(0..0, why));
     }
     let mut parser = Parser { tokens: lexer::tokens(text)?, next: 0, depth: 0, regex_count: 0, duration_terms: 0 };
     let root = parser.expression(0)?;
@@ -163,6 +165,16 @@ impl<'a> Parser<'a> {
         Whole::with_ascii_classes(text)
             .map_err(|reason| ParseError::new(span, format!("bad regular expression: {reason}")))
     }
+}
+
+/// Returns the length of a query without the quoted texts after `=~` and `!~`.
+fn bytes_outside_of_matchers(text: &str) -> usize {
+    let of_matcher = |after: &str| {
+        let mut letters = after.trim_start().chars();
+        let quote = letters.next().filter(|quote| "\"'`".contains(*quote))?;
+        letters.as_str().find(quote)
+    };
+    text.len() - text.split('~').skip(1).filter_map(of_matcher).sum::<usize>()
 }
 
 fn too_deep(span: Range<usize>) -> ParseError {

@@ -1,6 +1,10 @@
 //! Parses selectors, and the modifiers `@` and `offset`.
 
+use std::ops::Range;
+
 use vigil_query::ParseError;
+use vigil_query::limits::QUERY_REGEXES_MAX;
+use vigil_query::logql::{NameList, Whole};
 
 use super::lexer::TokenKind;
 use super::{Parser, Result};
@@ -77,10 +81,28 @@ impl Parser<'_> {
         let test = match operator {
             "=" => TextTest::Equal(value),
             "!=" => TextTest::NotEqual(value),
-            "=~" => TextTest::Matches(self.compile_regex(&value, span)?),
-            _ => TextTest::NotMatches(self.compile_regex(&value, span)?),
+            "=~" => self.regex_test(&value, span, TextTest::Matches, TextTest::Listed)?,
+            _ => self.regex_test(&value, span, TextTest::NotMatches, TextTest::NotListed)?,
         };
         Ok(LabelMatcher { label, test })
+    }
+
+    /// A list of names is compiled if it can be, since members of earlier releases know no other form.
+    fn regex_test(
+        &mut self,
+        text: &str,
+        span: Range<usize>,
+        compiled: fn(Whole) -> TextTest,
+        listed: fn(NameList) -> TextTest,
+    ) -> Result<TextTest> {
+        const COMPILED_LIST_BYTES_MAX: usize = 32 * 1024;
+        match NameList::parse(text) {
+            Some(list) if text.len() > COMPILED_LIST_BYTES_MAX => Ok(listed(list)),
+            Some(list) if self.regex_count < QUERY_REGEXES_MAX => {
+                Ok(self.compile_regex(text, span).map_or_else(|_| listed(list), compiled))
+            }
+            _ => self.compile_regex(text, span).map(compiled),
+        }
     }
 
     /// Parses the name of a label, plain or quoted.

@@ -8,7 +8,7 @@ use vigil_model::{Timestamp, roles};
 use super::each_test;
 use crate::error::shown;
 use crate::parse::{Parser, ends_value, is_keyword, is_name};
-use crate::{Bound, Field, FieldTest, Filter, Number};
+use crate::{Bound, Field, FieldTest, Filter, Number, Query};
 
 /// The placeholder token for any quoted text.
 const QUOTED: &str = "\"\"";
@@ -31,6 +31,54 @@ pub(super) fn hints(text: &str, filters: &[&Filter], found: bool) -> Vec<String>
         each_test(filter, &mut |field, test| hints.extend(of_unit(field, test, &units, found)));
     }
     hints
+}
+
+impl Query {
+    /// Returns the fields that its filters compare with a number other than zero.
+    pub fn compared_fields(&self) -> Vec<String> {
+        let mut names = BTreeSet::new();
+        self.each_comparison(&mut |name, _| _ = names.insert(name.to_owned()));
+        names.into_iter().collect()
+    }
+
+    /// Returns a hint wherever a number with a unit is compared with a plain one. `samples` has a value of each field.
+    pub fn unit_hints(&self, text: &str, samples: &BTreeMap<String, String>) -> Vec<String> {
+        let units = with_units(&tokens(text));
+        let mut hints = Vec::new();
+        self.each_comparison(&mut |name, test| match samples.get(name).filter(|_| !text.is_empty()) {
+            Some(sample) if sample.parse::<f64>().is_ok() => {
+                hints.extend(of_unit(&Field::Named(name.to_owned()), test, &units, false))
+            }
+            Some(sample) => hints.extend(of_missing_unit(name, test, &units, sample)),
+            None => {}
+        });
+        hints
+    }
+
+    fn each_comparison(&self, each: &mut dyn FnMut(&str, &FieldTest)) {
+        for filter in self.filters() {
+            each_test(filter, &mut |field, test| {
+                if let (Field::Named(name), FieldTest::Compare(..) | FieldTest::Range { .. }) = (field, test)
+                    && numbers(&mut test.clone()).iter().any(|number| **number != 0.0)
+                {
+                    each(name, test);
+                }
+            });
+        }
+    }
+}
+
+/// `latency:>100` on values such as `20ms`.
+fn of_missing_unit(name: &str, test: &FieldTest, units: &BTreeMap<u64, &str>, sample: &str) -> Option<String> {
+    Number::read(sample)?;
+    let is_plain = |number: &f64| *number != 0.0 && !units.contains_key(&number.to_bits());
+    let plain = numbers(&mut test.clone()).into_iter().map(|number| *number).find(is_plain)?;
+    let unit = &sample[sample.trim_end_matches(char::is_alphabetic).len()..];
+    let base = if Number::duration(sample).is_some() { "nanoseconds" } else { "bytes" };
+    Some(format!(
+        "`{name}` has values such as {}, with which {plain} is compared as {base}; write a unit, as in {plain}{unit}",
+        shown(sample)
+    ))
 }
 
 /// Splits the first filter and each `where` into words and punctuation.

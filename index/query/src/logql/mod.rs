@@ -15,9 +15,9 @@ mod translate;
 
 pub use ast::{
     Address, Assignment, Binary, Conversion, Expression, LabelFilter, LabelFormat, LabelMatcher, LabelReplace,
-    LineFilter, LineOperator, LogQuery, LogRange, Metric, Needle, NumberOperator, PathPart, PatternPart, Pick,
-    Quantity, RangeAggregation, RangeFunction, Span, Stage, StageKind, Template, TextTest, Unwrap, VectorAggregation,
-    VectorFunction, Whole,
+    LineFilter, LineOperator, LogQuery, LogRange, Metric, NameList, Needle, NumberOperator, PathPart, PatternPart,
+    Pick, Quantity, RangeAggregation, RangeFunction, Span, Stage, StageKind, Template, TextTest, Unwrap,
+    VectorAggregation, VectorFunction, Whole,
 };
 pub use convert::ConversionError;
 pub use metric::{Gather, Leaf, MetricError, MetricPlan, evaluate, evaluate_until, plan};

@@ -63,6 +63,11 @@ pub(crate) fn begins(line: &str) -> Option<usize> {
     memchr::memmem::find_iter(line.as_bytes(), MARK).find(is_version)
 }
 
+/// Whether a line is CEF whose `CEF:` a relay has taken for the name of a program, and removed.
+pub(crate) fn lacks_mark(line: &str) -> bool {
+    line.starts_with("0|") && split(line).is_ok_and(|parts| parts.extension.matches('=').nth(1).is_some())
+}
+
 /// The header's fields, still escaped, and the extension.
 struct Parts<'t> {
     header: [&'t str; HEADER],
@@ -72,10 +77,14 @@ struct Parts<'t> {
 impl LineParser for Cef {
     fn parse(&mut self, line: &str, draft: &mut Draft<'_>) -> Result<(), Mismatch> {
         check_length(line.len())?;
-        let start = begins(line).ok_or("no `CEF:` with a version")?;
-        let parts = split(&line[start + MARK.len()..])?;
+        let (before, event) = match begins(line) {
+            _ if lacks_mark(line) => ("", line),
+            Some(start) => (&line[..start], &line[start + MARK.len()..]),
+            None => return Err("no `CEF:` with a version".into()),
+        };
+        let parts = split(event)?;
         // If the fields do not fit in a record, fall back to the plain line.
-        self.fill(line, &line[..start], &parts, draft).map_err(|refusal| Mismatch::Form(refusal.to_string()))
+        self.fill(line, before, &parts, draft).map_err(|refusal| Mismatch::Form(refusal.to_string()))
     }
 }
 

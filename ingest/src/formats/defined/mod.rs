@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `timestamp`, `time`, … | the time of the event |
 //! | `timestamp.date`, `timestamp.time`, `timestamp.bias` | the time in parts; the bias is the minutes to add to get UTC |
+//! | `timestamp.columns` | further columns; one with a time and its offset replaces a local `timestamp` |
 //! | `level` | is normalized to a standard level |
 //! | `pairs` | each `key=value` is a field |
 //! | `line` | what another program wrote: JSON, or a line with a timestamp or a level |
@@ -196,6 +197,13 @@ impl LineParser for Parser {
             let zone = bias.map(|bias| if bias > 0 { "-" } else { "+" }.to_owned() + &hours(bias.unsigned_abs()));
             let written = format!("{date} {}{}", with_colons(clock), zone.unwrap_or_default());
             draft.time = time::any(&written, draft.now, draft.zone);
+        }
+        if let Some(columns) = taken(draft, "timestamp.columns") {
+            let zoned = columns.rsplit(',').filter(|cell| cell.starts_with("20") && cell.contains('T'));
+            let is_same_day = |time: &Timestamp| {
+                draft.time.is_none_or(|local| local.0.abs_diff(time.0) < Timestamp::DAY.unsigned_abs())
+            };
+            draft.time = zoned.filter_map(|cell| cell.parse().ok()).find(is_same_day).or(draft.time);
         }
         if let Some(line) = taken(draft, "line") {
             self.line(&line, draft)?;

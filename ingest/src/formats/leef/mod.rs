@@ -12,6 +12,8 @@
 
 mod keys;
 
+use std::borrow::Cow;
+
 use vigil_model::{List, Timestamp, Value};
 
 use super::cef::{Pair, is_repeated, pairs, put_severity};
@@ -67,10 +69,18 @@ impl LineParser for Leef {
     fn parse(&mut self, line: &str, draft: &mut Draft<'_>) -> Result<(), Mismatch> {
         check_length(line.len())?;
         let start = begins(line).ok_or("no `LEEF:` with a version")?;
-        let parts = split(&line[start + MARK.len()..])?;
+        let event = with_tabs(&line[start + MARK.len()..]);
+        let parts = split(&event)?;
         // If the fields do not fit in a record, fall back to the plain line.
         self.fill(line, &line[..start], &parts, draft).map_err(|refusal| Mismatch::Form(refusal.to_string()))
     }
+}
+
+/// Restores the tabs that rsyslog has written as `#011`. Beside a real tab, that is part of a value.
+fn with_tabs(text: &str) -> Cow<'_, str> {
+    let has_tabs = || split(text).is_ok_and(|parts| parts.separator.is_none_or(|separator| separator == '\t'));
+    let is_escaped = !text.contains('\t') && text.contains("#011") && has_tabs();
+    if is_escaped { Cow::Owned(text.replace("#011", "\t")) } else { Cow::Borrowed(text) }
 }
 
 fn split(text: &str) -> Result<Parts<'_>, Mismatch> {

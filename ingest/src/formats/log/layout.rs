@@ -16,6 +16,8 @@ use crate::traces::Traces;
 pub struct Layout {
     pub(super) lead: Lead,
     pub(crate) order: DateOrder,
+    /// Whether a date among the first lines allows no other order.
+    pub(crate) is_order_proven: bool,
     /// Whether a word with a colon after the level is always the logger.
     pub(super) named: bool,
     /// The fixed number of words between timestamp and level, if any.
@@ -149,6 +151,8 @@ struct Counted {
     levelled: bool,
     /// Events whose first line is only a timestamp, with the content below it.
     bare: usize,
+    /// Whether the first line's timestamp is in brackets or in a column, and so no part of a sentence.
+    is_set_off: bool,
 }
 
 impl Counted {
@@ -157,8 +161,8 @@ impl Counted {
         let others = self.before + self.after;
         match self.lead {
             // Text may mention a time anywhere.
-            Lead::Words(_) => self.heads > 1 && others == 0,
-            Lead::Near => self.heads > 1 && 2 * others < self.heads,
+            Lead::Words(_) => (self.heads > 1 || self.is_set_off) && others == 0,
+            Lead::Near => (self.heads > 1 || self.is_set_off) && 2 * others < self.heads,
             Lead::Group => others == 0,
             _ if self.before == 0 => 4 * self.heads >= others,
             _ => self.heads > others,
@@ -180,7 +184,15 @@ fn learn(lead: Lead, lines: &[String], now: Timestamp, enough: fn(&Counted) -> b
     let mut heads = Vec::new();
     let mut traces = Traces::default();
     let levelled = lines.first().filter(|line| layout.begins(line)).is_some_and(|line| is_levelled(&line));
-    let mut counted = Counted { lead, heads: 0, before: 0, after: 0, levelled, bare: 0 };
+    let is_set_off = lines.first().is_some_and(|line| match lead {
+        Lead::Words(count) => after_words(line, count)
+            .and_then(|rest| rest.strip_prefix('[')?.split_once(']'))
+            .is_some_and(|(inside, _)| inside.contains(':')),
+        Lead::Near => time_near_start(line, &clock)
+            .is_some_and(|at| line[..at].trim_end_matches('"').ends_with(['[', ',', ';', '|', '\t'])),
+        _ => false,
+    });
+    let mut counted = Counted { lead, heads: 0, before: 0, after: 0, levelled, bare: 0, is_set_off };
     for line in lines {
         if layout.begins(line) {
             traces.begin(line);

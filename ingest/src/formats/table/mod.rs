@@ -133,6 +133,7 @@ impl Table {
                 self.waiting.push(row);
                 if matches!(evidence, Some(Evidence::Proves(_))) {
                     layout.order = layout.order.after(evidence);
+                    sink.writer.zone.prove_order(layout.order);
                     self.lookahead = None;
                     self.release(sink);
                 } else if *bytes >= LOOKAHEAD_BYTES_MAX || is_overdue(*since, sink.now) {
@@ -172,6 +173,9 @@ impl Table {
         sink.writer.guesses.numbers = rows.iter().any(|row| layout.has_doubtful_number(row));
         let dates: Vec<Evidence> = rows.iter().filter_map(|row| layout.evidence(row)).collect();
         let ambiguous = !dates.is_empty() && dates.iter().all(|date| *date == Evidence::Ambiguous);
+        if dates.contains(&Evidence::Proves(layout.order)) {
+            sink.writer.zone.prove_order(layout.order);
+        }
         self.lookahead = ambiguous.then_some((sink.now, 0));
         self.layout = Some(layout);
     }

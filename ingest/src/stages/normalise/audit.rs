@@ -1,7 +1,8 @@
 //! Gives a Linux audit record the fields that it has in `audit.log`, however it was delivered: as a syslog, journal or
 //! agent message, from the kernel ring buffer, or parsed by Auditbeat or Filebeat.
 //!
-//! Also adds `SYSCALL` (the name of a system call given only by number) and `process.command_line`.
+//! Also adds `SYSCALL` (the name of a system call given only by number) and `process.command_line`, and decodes the paths,
+//! names and commands that are written in hexadecimal.
 
 use data_encoding::HEXUPPER;
 use vigil_model::{List, RecordBuilder, Timestamp, Value};
@@ -47,6 +48,8 @@ const CALLS: [(&str, &str, &str); 19] = [
     ("bpf", "321", "280"),
     ("execveat", "322", "281"),
 ];
+/// Fields that are written in hexadecimal if they have a space, a quote or a character beyond ASCII.
+const ENCODED: [&str; 9] = ["name", "proctitle", "cwd", "path", "exe", "comm", "ocomm", "cmd", "acct"];
 /// Audit fields that Beats rename to ECS names.
 const MOVED: [(&str, &str); 9] = [
     ("exe", "process.executable"),
@@ -66,6 +69,14 @@ pub(super) fn from_text(event: &mut Event<'_>, n: usize) {
     let Some((mut found, time)) = event.fields.nth(n).and_then(|text| read(text.as_str()?)) else { return };
     name_call(&mut found);
     take_time(event, time);
+    // The format's parser has added them as they were written.
+    for name in ENCODED {
+        if let Some(text) = event.fields.get(name).and_then(|written| decoded(name, written.as_str()?))
+            && found.get(name) == Some(Value::Str(&text))
+        {
+            event.fields.remove(name);
+        }
+    }
     add_all(event, &found);
 }
 
@@ -94,12 +105,11 @@ fn read(text: &str) -> Option<(RecordBuilder, Option<Timestamp>)> {
             && let Some(separator) = argument(key)
         {
             command.push_str(if command.is_empty() { "" } else { separator });
-            // Values containing a space, quote or control character are hex-encoded and unquoted.
-            let decoded = HEXUPPER.decode(value.as_bytes()).ok().filter(|bytes| !quoted && needs_encoding(key, bytes));
-            command.push_str(&decoded.as_deref().map_or(value.into(), String::from_utf8_lossy));
+            command.push_str(decoded(key, value).filter(|_| !quoted).as_deref().unwrap_or(value));
         }
         if found.len() < ADDED_MAX && !found.contains(key) {
-            found.push(key, Value::Str(value));
+            let text = if !quoted && ENCODED.contains(&key) { decoded(key, value) } else { None };
+            found.push(key, Value::Str(text.as_deref().unwrap_or(value)));
         }
     }
     if !command.is_empty() {
@@ -119,6 +129,12 @@ fn header(text: &str) -> Option<(Option<&str>, &str, &str)> {
     // A type without a name is written `UNKNOWN[1234]`.
     let is_type = kind.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'_' | b'[' | b']'));
     (is_type && !kind.is_empty()).then_some((node, kind, rest))
+}
+
+/// Decodes a value in hexadecimal. The NUL between the arguments of a command becomes a space.
+fn decoded(key: &str, value: &str) -> Option<String> {
+    let bytes = HEXUPPER.decode(value.as_bytes()).ok().filter(|bytes| needs_encoding(key, bytes))?;
+    Some(String::from_utf8_lossy(&bytes).trim_end_matches('\0').replace('\0', " "))
 }
 
 /// `ausearch -i` quotes nothing, so an argument such as `4444` must not be mistaken for hex.

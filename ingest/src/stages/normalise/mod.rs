@@ -76,13 +76,16 @@ impl Normalise {
         }
         let mut kept = RecordBuilder::new();
         event.fields.iter().filter(|(name, _)| self.is_kept(name)).for_each(|(name, value)| kept.push(name, value));
-        let sent = kept.len();
         let markers = FieldMarkers::of(&kept);
         let mut copy = Event { fields: &mut kept, time: event.time, time_assumed: event.time_assumed, now: event.now };
         unpack(&markers, &mut copy);
         event.time = copy.time;
         event.time_assumed = copy.time_assumed;
-        for (name, value) in kept.iter().skip(sent) {
+        for (name, value) in kept.iter() {
+            // Unpacking may have decoded a field that the event had.
+            if self.is_kept(name) && event.fields.get(name).is_some_and(|sent| sent != value) {
+                event.fields.remove(name);
+            }
             event.add(name, value);
         }
     }

@@ -274,9 +274,20 @@ impl<'f> AgentFields<'f> {
             names.split(' ').zip(inserts.iter()).for_each(|(name, value)| put(found, name, value));
         } else if channel.ends_with("Sysmon/Operational") {
             let message = self.first(&["message", "Message", "Description"]).and_then(|message| message.as_str());
-            let pairs = message.unwrap_or_default().lines().filter_map(|line| line.split_once(": "));
-            pairs.filter(|(name, _)| !name.contains(' ')).for_each(|(name, value)| put(found, name, Value::Str(value)));
+            put_pairs(found, message.unwrap_or_default(), inserts.iter().flat_map(|inserts| inserts.iter()));
         }
+    }
+}
+
+/// Adds the `Name: value` lines of a message. The `inserts` are the same values, and tell which lines continue one.
+fn put_pairs<'v>(found: &mut RecordBuilder, message: &str, mut inserts: impl Iterator<Item = Value<'v>>) {
+    let mut lines = message.lines();
+    while let Some(line) = lines.next() {
+        let Some((name, start)) = line.split_once(": ").filter(|(name, _)| !name.contains(' ')) else { continue };
+        let insert = inserts.next().and_then(|insert| insert.as_str());
+        let value = insert.filter(|insert| insert.lines().next() == Some(start)).unwrap_or(start);
+        lines.by_ref().take(value.matches('\n').count()).for_each(drop);
+        put(found, name, Value::Str(value));
     }
 }
 

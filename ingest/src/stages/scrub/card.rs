@@ -9,7 +9,8 @@ use std::sync::LazyLock;
 use super::bytes::{ahead, byte_at, byte_before, has_at, is_one_of, run_end, run_start, word_at, word_before};
 use super::checksum::luhn;
 use super::finding::{Cut, Kind, beside_taken_out};
-use super::names::{NameClass, built_in, last_word};
+use super::names::{NAME_BYTES_MAX, NameClass, built_in, last_word};
+use super::values::is_name_byte;
 
 const DIGITS: RangeInclusive<usize> = 13..=19;
 const GROUPINGS: &[&[usize]] = &[
@@ -43,6 +44,26 @@ pub(crate) const GROUP_PATTERNS: &[&str] = &[
 const ID_WORDS: &[&str] =
     &["blk", "id", "order", "job", "task", "req", "trace", "span", "run", "tmp", "temp", "log", "jar"];
 
+/// Things whose "number" is an id.
+const NUMBERED: &[&str] =
+    &["order", "invoice", "tracking", "shipment", "ticket", "serial", "sequence", "transaction", "booking"];
+/// Words beside which an "id" may be a card number after all.
+const CARD_WORDS: &[&str] = &[
+    "card",
+    "cards",
+    "cardholder",
+    "creditcard",
+    "debitcard",
+    "method",
+    "instrument",
+    "credit",
+    "debit",
+    "cc",
+    "pan",
+    "visa",
+    "mastercard",
+    "amex",
+];
 /// Ranges of the first four digits, with the lengths that are issued.
 const NETWORKS: &[(RangeInclusive<usize>, RangeInclusive<usize>)] = &[
     (2200..=2205, 16..=16), // Mir
@@ -141,6 +162,42 @@ pub(crate) fn groups(text: &[u8], at: usize) -> Option<Cut> {
 pub(crate) fn whole(number: &[u8]) -> Option<Cut> {
     let fits = number.iter().all(u8::is_ascii_digit) && is_valid(number);
     (fits && (is_issued(number) || matches!(number[0], b'4'..=b'6'))).then(|| cut(0..number.len(), number))
+}
+
+/// Whether a finding is plain digits that its field, or the name before it in the text, declares to be an id.
+pub(crate) fn is_named_as_id(cut: &Cut, field: &[u8], text: &[u8]) -> bool {
+    if cut.kind != Kind::Card || !text[cut.span()].iter().all(u8::is_ascii_digit) {
+        return false;
+    }
+    let end = run_start(text, cut.start, 6, |byte| b"=:#\"' \\".contains(&byte));
+    let start = run_start(text, end, NAME_BYTES_MAX, is_name_byte);
+    let (name, context) = if cut.span().len() == text.len() {
+        (field, field)
+    } else {
+        (
+            &text[start..end],
+            &text[run_start(text, start.saturating_sub(12), NAME_BYTES_MAX, |byte| {
+                byte.is_ascii_alphabetic() || byte == b'/'
+            })..end],
+        )
+    };
+    let mut words = words_backwards(name);
+    let is_id = match words.next() {
+        Some(last) if is_one_of(last, &["number", "no", "nr", "num", "ref"]) => {
+            words.next().is_some_and(|word| is_one_of(word, NUMBERED))
+        }
+        last => last.is_some_and(|last| is_one_of(last, &["id", "ids", "uid", "imei", "iccid", "orderid", "userid"])),
+    };
+    is_id && !words_backwards(context).chain(words_backwards(field)).any(|word| is_one_of(word, CARD_WORDS))
+}
+
+fn words_backwards(mut name: &[u8]) -> impl Iterator<Item = &[u8]> {
+    std::iter::from_fn(move || {
+        name = &name[..=name.iter().rposition(u8::is_ascii_alphabetic)?];
+        let word = last_word(name);
+        name = &name[..name.len() - word.len()];
+        Some(word)
+    })
 }
 
 /// Whether the number stands alone or is attached to plain words, rather than being part of a hash, id or decimal.

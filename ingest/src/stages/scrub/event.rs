@@ -92,6 +92,7 @@ impl Scrubber {
         if edits.is_empty() && clues.is_empty() && renamed.is_empty() {
             return harmless.remember(fields);
         }
+        self.spare_names_of_secrets(fields, &mut edits);
         self.follow_clues(fields, &clues, &mut edits);
         if self.switches.wants(&Kind::Repeat) {
             self.find_repeats(fields, &mut edits, &mut renamed);

@@ -62,8 +62,10 @@ impl Repeats {
             }
             if cut.rule == HEX_RULE {
                 // The decoded command line has no quotes, so only its first word was recognised there.
-                if let Some(decoded) =
-                    HEXUPPER.decode(value).ok().filter(|decoded| decoded.trim_ascii().contains(&b' '))
+                if let Some(decoded) = HEXUPPER
+                    .decode(value)
+                    .ok()
+                    .filter(|decoded| !decoded.trim_ascii().iter().all(u8::is_ascii_alphanumeric))
                 {
                     self.add(&decoded, Reach::Everywhere);
                 }

@@ -103,6 +103,7 @@ impl Scrubber {
             self.scan(decoded.text(), &mut found);
             cuts.extend(found.into_iter().map(|cut| decoded.to_original(cut)));
         }
+        cuts.retain(|cut| !super::card::is_named_as_id(cut, field, text));
         if self.personal {
             self.personal_data(field, text, &mut cuts);
         }

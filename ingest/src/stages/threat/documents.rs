@@ -1,4 +1,5 @@
-//! Extracts indicators from JSON lists: STIX 2.1 bundles, MISP events, responses and warning lists, and plain arrays.
+//! Extracts indicators from JSON lists: STIX 2.1 bundles, MISP events, responses and warning lists, plain arrays,
+//! and records with a member such as `ip_address` or `cidr`.
 //!
 //! The document is walked as text, because a tree of its values can take a hundred times its size.
 
@@ -7,22 +8,29 @@ use std::fmt;
 use serde::Deserializer;
 use serde::de::{MapAccess, Visitor};
 use serde_json::value::RawValue;
+use vigil_model::Timestamp;
 
+use super::indicator::names_indicators;
 use crate::limits::LINE_BYTES_MAX;
 use crate::protocols::elements::each;
 
 /// Maximum nesting depth searched. The supported formats are shallower.
 const DEPTH_MAX: usize = 16;
 
-/// Passes every string in the document that may be an indicator to `found`.
-pub(super) fn indicators(document: &str, found: &mut dyn FnMut(&str)) -> serde_json::Result<()> {
-    let document = serde_json::from_str::<&RawValue>(document)?.get();
-    let mut is_plain_list = document.starts_with('[');
-    each_item(document, |item| is_plain_list &= item.starts_with('"'));
-    if is_plain_list {
-        texts(document, found);
-    } else {
-        gather(document, 0, found);
+/// Takes an entry and its expiry. One that is no indicator is counted as skipped.
+type Found<'f> = dyn FnMut(&str, Timestamp) + 'f;
+
+/// Passes every string that may be an indicator to `found`. The text has one document, or one in each line.
+pub(super) fn indicators(text: &str, found: &mut Found<'_>) -> serde_json::Result<()> {
+    for document in serde_json::Deserializer::from_str(text).into_iter::<&RawValue>() {
+        let document = document?.get();
+        let mut is_plain_list = document.starts_with('[');
+        each_item(document, |item| is_plain_list &= item.starts_with('"'));
+        if is_plain_list {
+            texts(document, found);
+        } else {
+            gather(document, 0, found);
+        }
     }
     Ok(())
 }
@@ -36,7 +44,9 @@ struct Known<'t> {
     pattern: &'t str,
     pattern_type: &'t str,
     revoked: &'t str,
+    valid_until: &'t str,
     list: &'t str,
+    error: &'t str,
 }
 
 impl<'t> Known<'t> {
@@ -49,14 +59,16 @@ impl<'t> Known<'t> {
             "pattern" => known.pattern = json,
             "pattern_type" => known.pattern_type = json,
             "revoked" => known.revoked = json,
+            "valid_until" => known.valid_until = json,
             "list" => known.list = json,
+            "error" => known.error = json,
             _ => {}
         });
         known
     }
 }
 
-fn gather(json: &str, depth: usize, found: &mut dyn FnMut(&str)) {
+fn gather(json: &str, depth: usize, found: &mut Found<'_>) {
     if depth > DEPTH_MAX {
         return;
     }
@@ -69,7 +81,14 @@ fn gather(json: &str, depth: usize, found: &mut dyn FnMut(&str)) {
         (Some(kind), _) if !known.value.is_empty() => misp(&known, kind, found),
         _ => {
             texts(known.list, found);
-            each_member(json, |_, member| gather(member, depth + 1, found));
+            // Deeper down and in typed objects, a `url` is that of a report. An error may name the caller's address.
+            let is_record = depth <= 2 && known.kind.is_empty() && known.list.is_empty() && text(known.error).is_none();
+            each_member(json, |name, member| match text(member) {
+                Some(value) if is_record && names_indicators(name) && !value.is_empty() => {
+                    found(&value, Timestamp::MAX)
+                }
+                _ => gather(member, depth + 1, found),
+            });
         }
     }
 }
@@ -104,10 +123,10 @@ impl<'t, F: FnMut(&str, &'t str)> Visitor<'t> for Members<F> {
     }
 }
 
-fn texts(list: &str, found: &mut dyn FnMut(&str)) {
+fn texts(list: &str, found: &mut Found<'_>) {
     each_item(list, |item| {
         if let Some(text) = text(item) {
-            found(&text);
+            found(&text, Timestamp::MAX);
         }
     });
 }
@@ -118,35 +137,46 @@ fn text(json: &str) -> Option<String> {
 
 /// Extracts a MISP attribute. Each part of a composite such as `domain|ip` is an indicator. Skips attributes that are
 /// not meant for detection.
-fn misp(attribute: &Known<'_>, kind: &str, found: &mut dyn FnMut(&str)) {
+fn misp(attribute: &Known<'_>, kind: &str, found: &mut Found<'_>) {
     let Some(value) = text(attribute.value) else { return };
     if attribute.to_ids == "false" {
         return;
     }
-    match kind.contains('|') {
-        true => value.split('|').for_each(found),
-        false => found(&value),
+    // A file's name looks like a domain.
+    for (kind, part) in kind.split('|').zip(value.splitn(kind.split('|').count(), '|')) {
+        match kind {
+            "filename" if part == value => found(&format!("the file name {part}"), Timestamp::MAX),
+            "port" | "filename" => {}
+            _ => found(part, Timestamp::MAX),
+        }
     }
 }
 
 /// Extracts the compared values of a pattern such as `[ipv4-addr:value = '1.2.3.4' OR url:value = 'http://x']`. If
 /// several conditions must hold together, no value is an indicator by itself.
-fn stix(indicator: &Known<'_>, pattern: &str, found: &mut dyn FnMut(&str)) {
-    let foreign = text(indicator.pattern_type).is_some_and(|kind| kind != "stix");
-    if indicator.revoked == "true" || foreign {
+fn stix(indicator: &Known<'_>, pattern: &str, found: &mut Found<'_>) {
+    if indicator.revoked == "true" {
         return;
     }
-    if pattern.len() > LINE_BYTES_MAX {
-        // The caller warns of an entry that is no indicator.
-        return found("a pattern that is too long");
+    let until = text(indicator.valid_until).and_then(|time| time.parse().ok()).unwrap_or(Timestamp::MAX);
+    let is_readable = text(indicator.pattern_type).is_none_or(|kind| kind == "stix") && pattern.len() <= LINE_BYTES_MAX;
+    match is_readable.then(|| compared_values(pattern)).flatten() {
+        Some(values) => values.iter().for_each(|value| found(value, until)),
+        None => found(&format!("the pattern {pattern}"), until),
     }
+}
+
+/// Returns the values of which each alone satisfies a pattern, if there are any.
+fn compared_values(pattern: &str) -> Option<Vec<String>> {
     let mut values = Vec::new();
     let mut outside = String::new();
     let mut after_key = false;
+    let mut is_value = false;
     let mut rest = pattern;
     while let Some((before, after)) = rest.split_once('\'') {
-        let Some((value, after_value)) = quoted(after) else { return };
-        if is_equal(before, after_key) {
+        let (value, after_value) = quoted(after)?;
+        is_value = is_equal(before, after_key) || is_value && before.trim() == ",";
+        if is_value {
             values.push(value);
         }
         // In `file:hashes.'SHA-256'` the quoted text is part of the property name.
@@ -156,18 +186,21 @@ fn stix(indicator: &Known<'_>, pattern: &str, found: &mut dyn FnMut(&str)) {
         rest = after_value;
     }
     outside.push_str(rest);
-    let together = outside.split_whitespace().any(|word| ["AND", "FOLLOWEDBY", "NOT"].contains(&word));
-    if !together {
-        values.iter().for_each(|value| found(value));
-    }
+    let count = |wanted| outside.split_whitespace().filter(|word| *word == wanted).count();
+    // The type of an address adds nothing to it, and nor do a file's other properties to its hash.
+    let is_of_file =
+        outside.matches(':').count() == outside.matches("file:").count() && outside.matches('[').count() == 1;
+    let is_narrowed = count("AND") > outside.matches("_ref.type").count() && !is_of_file;
+    (!values.is_empty() && !is_narrowed && count("FOLLOWEDBY") + count("NOT") == 0).then_some(values)
 }
 
-/// Returns whether the text before a quoted string is an equality comparison with a value or hash.
+/// Returns whether the text before a quoted string tests that a value or hash is equal to it, or within it.
 fn is_equal(before: &str, after_key: bool) -> bool {
-    let path = before.trim_end().strip_suffix('=').filter(|path| !path.ends_with(['!', '<', '>'])).map(str::trim);
-    path.is_some_and(|path| match path {
+    let before = before.trim_end_matches([' ', '(']);
+    let path = ["=", " IN", " ISSUBSET"].into_iter().find_map(|operator| before.strip_suffix(operator));
+    path.filter(|path| !path.ends_with(['!', '<', '>'])).is_some_and(|path| match path.trim() {
         "" => after_key,
-        path => path.ends_with(":value") || path.contains(":hashes."),
+        path => path.ends_with(":value") || path.ends_with("_ref.value") || path.contains(":hashes."),
     })
 }
 
@@ -194,7 +227,10 @@ mod tests {
 
     fn read(json: &str) -> String {
         let mut found = Vec::new();
-        indicators(json, &mut |text| found.push(text.to_owned())).expect("JSON");
+        indicators(json, &mut |text, _| {
+            found.push(if text.starts_with("the pattern") { "skipped" } else { text }.to_owned())
+        })
+        .expect("JSON");
         found.join(" ")
     }
 
@@ -220,7 +256,7 @@ mod tests {
         ];
         let output: String = output.iter().map(|json| format!("{}\n", read(json))).collect();
         expect![[r#"
-            1.2.3.4 http://a'b/ aa bb
+            1.2.3.4 http://a'b/ aa bb skipped skipped skipped skipped
             1.2.3.4 bad.example 5.6.7.8 cc
             good.example 1.1.1.1
             a.example b.example

@@ -35,6 +35,37 @@ impl Kind {
     }
 }
 
+/// Whether a column or member of this name holds indicators, unlike `reference` or `urlhaus_link`.
+pub(super) fn names_indicators(name: &str) -> bool {
+    const NAMES: [&str; 23] = [
+        "ip",
+        "ipv4",
+        "ipv6",
+        "ipaddress",
+        "dstip",
+        "srcip",
+        "destinationip",
+        "sourceip",
+        "cidr",
+        "network",
+        "domain",
+        "domainname",
+        "fqdn",
+        "url",
+        "md5",
+        "sha1",
+        "sha256",
+        "sha512",
+        "hash",
+        "filehash",
+        "indicator",
+        "ioc",
+        "iocvalue",
+    ];
+    let name = name.replace(['_', '-', ' ', '.'], "").to_ascii_lowercase();
+    NAMES.contains(&name.as_str()) || name.strip_suffix("hash").is_some_and(|front| NAMES.contains(&front))
+}
+
 /// An indicator, normalised for comparison.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Indicator {

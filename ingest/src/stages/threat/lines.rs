@@ -1,13 +1,14 @@
-//! Extracts indicators from line-based lists: one per line, a CSV column, address ranges or a hosts file.
+//! Extracts indicators from line-based lists: one per line, the columns of a table, address ranges or a hosts file.
 
 use std::borrow::Cow;
 
+use super::indicator::names_indicators;
 use crate::networks::address;
 
 /// Number of lines sampled to detect the indicator column.
 const SAMPLE_LINES: usize = 64;
 /// Maximum number of columns sampled.
-const COLUMNS_MAX: usize = 16;
+const COLUMNS_MAX: usize = 64;
 
 /// Yields each line's number and candidate indicator. `is` tests whether a string is an indicator.
 pub(super) fn indicators<'t>(
@@ -16,11 +17,39 @@ pub(super) fn indicators<'t>(
 ) -> impl Iterator<Item = (usize, Cow<'t, str>)> + 't {
     let lines =
         || text.trim_start_matches('\u{feff}').lines().map(str::trim).zip(1..).filter(|(line, _)| is_entry(line));
-    let column = column(lines().take(SAMPLE_LINES).map(|(line, _)| line), is);
-    lines().filter_map(move |(line, number)| {
-        let found = if column == 0 { first(line) } else { cells(line).nth(column).map(Cow::Borrowed) };
-        found.map(|text| (number, text))
+    let sample = || lines().take(SAMPLE_LINES).map(|(line, _)| line);
+    let (header, mut named) = named_columns(text, lines().next().map_or(0, |(_, number)| number), &is);
+    // With `type`, the columns of other types are not meant.
+    named.retain(|column| lines().any(|(line, _)| cells(line).nth(*column).is_some_and(&is)));
+    let likeliest = column(sample(), &is);
+    // Its name may be one that is not known here.
+    let has_indicators = sample().any(|line| cells(line).nth(likeliest).is_some_and(&is));
+    if has_indicators && !named.is_empty() && !named.contains(&likeliest) {
+        named.push(likeliest);
+    }
+    lines().filter(move |(_, number)| *number != header).flat_map(move |(line, number)| {
+        let found: Vec<Cow<'t, str>> = match likeliest {
+            _ if !named.is_empty() => {
+                let all = named.iter().filter_map(|column| cells(line).nth(*column));
+                all.filter(|cell| !matches!(*cell, "" | "-" | "n/a" | "N/A")).map(Cow::Borrowed).collect()
+            }
+            0 => first(line).into_iter().collect(),
+            column => cells(line).nth(column).map(Cow::Borrowed).into_iter().collect(),
+        };
+        found.into_iter().map(move |text| (number, text))
     })
+}
+
+/// Returns the number of a table's header, and its columns of indicators. It is the first entry, or the comment above.
+fn named_columns(text: &str, first_entry: usize, is: impl Fn(&str) -> bool) -> (usize, Vec<usize>) {
+    let as_header = |number: usize| {
+        let line = text.lines().nth(number.checked_sub(1)?)?.trim_start_matches(['#', ' ']);
+        let named = cells(line).take(COLUMNS_MAX).enumerate().filter(|(_, name)| names_indicators(name));
+        let columns: Vec<usize> = named.map(|(column, _)| column).collect();
+        let is_table = cells(line).nth(1).is_some();
+        (!columns.is_empty() && !cells(line).any(&is)).then(|| (number, if is_table { columns } else { Vec::new() }))
+    };
+    as_header(first_entry).or_else(|| as_header(first_entry.checked_sub(1)?)).unwrap_or_default()
 }
 
 fn is_entry(line: &str) -> bool {
@@ -71,6 +100,9 @@ fn first(line: &str) -> Option<Cow<'_, str>> {
     let mut words = line.split(ends).filter(|word| !word.is_empty());
     let first = words.next()?;
     match (first, words.next()) {
+        // Tor lists an exit in several lines, of which one has the address.
+        ("ExitAddress", address) => address.map(Cow::Borrowed),
+        ("ExitNode" | "Published" | "LastStatus", _) => None,
         // A hosts file maps malicious names to a sinkhole address.
         ("0.0.0.0" | "127.0.0.1" | "::" | "::1", Some(name)) if address(name).is_none() => Some(name.into()),
         // `1.2.3.0 - 1.2.3.9`, `1.2.3.0 1.2.3.9`
@@ -116,6 +148,6 @@ mod tests {
         let text = "# first_seen,ip,port\n\"2026-08-01 12:00:00\",\"192.0.2.7\",\"443\"\n\"2026-08-01 12:00:01\",\"192.0.2.8\",\"80\"\n";
         assert_eq!(read(text), ["2 192.0.2.7", "3 192.0.2.8"]);
         let text = "id;url;status\n7;http://bad.example/a,b;online\n8;http://bad.example/c;offline\n";
-        assert_eq!(read(text)[1..], ["2 http://bad.example/a,b", "3 http://bad.example/c"]);
+        assert_eq!(read(text), ["2 http://bad.example/a,b", "3 http://bad.example/c"]);
     }
 }

@@ -1,8 +1,8 @@
 //! The `threat` stage: matches event values against lists of malicious addresses, domains, hashes and URLs.
 //!
-//! A list is text (one indicator per line, `#` for comments, or the first CSV column), a STIX 2.1 bundle or MISP JSON.
+//! A list is text (one indicator per line, `#` for comments, or the columns of a table), a STIX 2.1 bundle or MISP JSON.
 //! A network matches its addresses, a domain matches its subdomains, and a URL's host is checked too. Values on an
-//! `allow` list are never reported. STIX validity times are ignored: an indicator applies as long as it is in the file.
+//! `allow` list are never reported. A STIX indicator applies to events before its `valid_until`.
 //!
 //! Matches are reported in list fields: `threat.indicator.matched` (the values as they appear in the event),
 //! `threat.indicator.type` (ECS type names) and `threat.indicator.list`.
@@ -13,16 +13,20 @@
 mod documents;
 mod indicator;
 mod lines;
+pub(crate) mod list;
 mod settings;
 mod table;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
 use vigil_model::tree::Node;
-use vigil_model::{List, Value};
+use vigil_model::{List, Timestamp, Value};
 
 use self::indicator::Observable;
-use self::table::{Lists, Table};
+use self::list::ThreatList;
 use crate::limits::INDICATORS_MATCHED_MAX;
 use crate::stage::{Event, Kind, Stage, StageContext, StageOutcome};
 use vigil_model::tree::Options;
@@ -65,30 +69,34 @@ fn make(node: &Node, making: &mut StageContext<'_>) -> Option<Box<dyn Stage>> {
     let fields: Vec<String> = options.texts("fields").into_iter().map(|(_, name)| name.to_owned()).collect();
     options.finish();
     let fields = if fields.is_empty() { FIELDS.map(str::to_owned).to_vec() } else { fields };
-    let (names, bad) = settings::lists(lists?, "lists", making);
-    let (_, good) = allow.map(|allow| settings::lists(allow, "allow", making)).unwrap_or_default();
-    (making.faults.len() == faults).then(|| Box::new(Threat { fields, names, bad, good }) as Box<dyn Stage>)
+    let bad = settings::lists(lists?, "lists", making);
+    let good = allow.map(|allow| settings::lists(allow, "allow", making)).unwrap_or_default();
+    (making.faults.len() == faults).then(|| Box::new(Threat { fields, bad, good }) as Box<dyn Stage>)
 }
 
 struct Threat {
     fields: Vec<String>,
-    /// List names by index.
-    names: Vec<String>,
-    bad: Table,
-    good: Table,
+    bad: Vec<Arc<ThreatList>>,
+    good: Vec<Arc<ThreatList>>,
 }
 
 /// The matches in one event.
-#[derive(Default)]
 struct Found {
+    /// The time of the event.
+    at: Timestamp,
     /// Matched values and their types.
     matched: Vec<(String, &'static str)>,
-    lists: Lists,
+    /// The indexes of the lists.
+    lists: BTreeSet<usize>,
 }
 
 impl Stage for Threat {
+    fn threat_lists(&self) -> Vec<Arc<ThreatList>> {
+        self.bad.iter().chain(&self.good).cloned().collect()
+    }
+
     fn apply(&self, event: &mut Event<'_>) -> StageOutcome {
-        let mut found = Found::default();
+        let mut found = Found { at: event.time.min(event.now), matched: Vec::new(), lists: BTreeSet::new() };
         for value in self.fields.iter().filter_map(|name| event.fields.get(name)) {
             self.scan(value, &mut found);
         }
@@ -127,24 +135,24 @@ impl Threat {
     }
 
     fn compare(&self, text: &str, seen: &Observable, found: &mut Found) {
-        let lists = self.bad.lists(seen);
-        if lists == 0 || self.good.lists(seen) != 0 || found.matched.len() >= INDICATORS_MATCHED_MAX {
+        let has = |list: &Arc<ThreatList>| list.has(seen, found.at);
+        let lists: Vec<usize> = (0..self.bad.len()).filter(|index| has(&self.bad[*index])).collect();
+        if lists.is_empty() || self.good.iter().any(has) || found.matched.len() >= INDICATORS_MATCHED_MAX {
             return;
         }
-        found.lists |= lists;
+        found.lists.extend(lists);
         if !found.matched.iter().any(|(known, _)| known == text) {
             found.matched.push((text.to_owned(), seen.name()));
         }
     }
 
     fn annotate(&self, found: &Found, event: &mut Event<'_>) {
-        let named = self.names.iter().enumerate().filter(|(number, _)| found.lists >> number & 1 == 1);
         let mut kinds: Vec<&str> = found.matched.iter().map(|(_, kind)| *kind).collect();
         kinds.sort_unstable();
         kinds.dedup();
         put(event, "threat.indicator.matched", found.matched.iter().map(|(text, _)| text.as_str()));
         put(event, "threat.indicator.type", kinds.into_iter());
-        put(event, "threat.indicator.list", named.map(|(_, name)| name.as_str()));
+        put(event, "threat.indicator.list", found.lists.iter().map(|index| self.bad[*index].name.as_str()));
     }
 }
 

@@ -1,40 +1,30 @@
-//! Index from indicators to the lists that contain them.
+//! The indicators of one list.
 
 use std::collections::BTreeMap;
 
+use vigil_model::Timestamp;
+
 use super::indicator::{Indicator, Observable};
-use crate::limits::{INDICATOR_LISTS_MAX, INDICATORS_MAX};
 use crate::networks::Networks;
 
-/// Bit n is set for list n.
-pub(super) type Lists = u64;
-
-const _: () = assert!(INDICATOR_LISTS_MAX <= Lists::BITS as usize, "each list has a bit");
-
-/// Indicators, each with the lists that contain it.
+/// Indicators, each with the time at which it expires.
 #[derive(Default)]
 pub(super) struct Table {
-    networks: Networks<Lists>,
-    domains: BTreeMap<Box<str>, Lists>,
-    hashes: BTreeMap<Box<str>, Lists>,
-    urls: BTreeMap<Box<str>, Lists>,
+    networks: Networks<Timestamp>,
+    domains: BTreeMap<Box<str>, Timestamp>,
+    hashes: BTreeMap<Box<str>, Timestamp>,
+    urls: BTreeMap<Box<str>, Timestamp>,
 }
 
 impl Table {
-    /// Adds an indicator of a list. Returns `false` if the table is full.
-    #[must_use]
-    pub(super) fn add(&mut self, indicator: Indicator, list: usize) -> bool {
-        if self.len() >= INDICATORS_MAX {
-            return false;
-        }
-        let lists = match indicator {
-            Indicator::Network(network) => self.networks.entry(network, 0),
-            Indicator::Domain(domain) => self.domains.entry(domain.into()).or_default(),
-            Indicator::Hash(hash) => self.hashes.entry(hash.into()).or_default(),
-            Indicator::Url(url) => self.urls.entry(url.into()).or_default(),
+    pub(super) fn add(&mut self, indicator: Indicator, until: Timestamp) {
+        let expiry = match indicator {
+            Indicator::Network(network) => self.networks.entry(network, until),
+            Indicator::Domain(domain) => self.domains.entry(domain.into()).or_insert(until),
+            Indicator::Hash(hash) => self.hashes.entry(hash.into()).or_insert(until),
+            Indicator::Url(url) => self.urls.entry(url.into()).or_insert(until),
         };
-        *lists |= 1 << list;
-        true
+        *expiry = until.max(*expiry);
     }
 
     /// Returns the number of indicators.
@@ -42,17 +32,16 @@ impl Table {
         self.networks.len() + self.domains.len() + self.hashes.len() + self.urls.len()
     }
 
-    /// Returns the lists that contain the value itself, an enclosing network, a parent domain or the URL's host.
-    pub(super) fn lists(&self, seen: &Observable) -> Lists {
+    /// Whether the value itself, an enclosing network, a parent domain or the URL's host was listed at a time.
+    pub(super) fn has(&self, seen: &Observable, at: Timestamp) -> bool {
+        let is_valid = |until: &Timestamp| at < *until;
         match seen {
-            Observable::Address(address) => self.networks.around(*address).fold(0, |all, lists| all | lists),
-            Observable::Hash(hash) => self.hashes.get(hash.as_str()).copied().unwrap_or(0),
-            Observable::Domain(domain) => {
-                parents(domain).filter_map(|name| self.domains.get(name)).fold(0, |all, lists| all | lists)
-            }
+            Observable::Address(address) => self.networks.around(*address).any(is_valid),
+            Observable::Hash(hash) => self.hashes.get(hash.as_str()).is_some_and(is_valid),
+            Observable::Domain(domain) => parents(domain).filter_map(|name| self.domains.get(name)).any(is_valid),
             Observable::Url(url, host) => {
-                let of_host = host.as_ref().map_or(0, |host| self.lists(host));
-                self.urls.get(url.as_str()).copied().unwrap_or(0) | of_host
+                self.urls.get(url.as_str()).is_some_and(is_valid)
+                    || host.as_ref().is_some_and(|host| self.has(host, at))
             }
         }
     }

@@ -5,6 +5,7 @@ use std::net::Ipv4Addr;
 use expect_test::expect;
 use proptest::prelude::*;
 
+use super::{Observable, ThreatList};
 use crate::stage::Stage;
 use crate::stages::testing::{all, applied, made};
 
@@ -58,6 +59,51 @@ fn the_default_fields_are_scanned() {
         dns.question.name="bad.example" source.ip="5.6.1.1" threat.indicator.list=[mixed] threat.indicator.matched=[5.6.1.1, bad.example] threat.indicator.type=[domain-name, ipv4-addr]
     "#]]
         .assert_eq(&applied(&*stage, r#"{"source":{"ip":"5.6.1.1"},"dns":{"question":{"name":"bad.example"}}}"#));
+}
+
+/// Loads a feed, and returns which of the values it has, and its warning.
+fn listed<'v>(feed: &str, values: &'v str) -> (Vec<&'v str>, Option<String>) {
+    let list = ThreatList::new(String::new(), None, None);
+    let content = list.load(feed.as_bytes()).expect(feed);
+    let has = |value: &&str| list.has(&Observable::read(value).expect(value), "2026-08-01T00:00:00Z".parse().unwrap());
+    (values.split(' ').filter(has).collect(), content.warning())
+}
+
+#[test]
+fn public_feeds_are_read_as_they_are() {
+    for feed in [
+        "####\n#\n\"first_seen_utc\",\"dst_ip\",\"dst_port\"\n\"2026-06-04 21:24:53\",\"192.0.2.7\",\"443\"\n# END\n",
+        r#"[{"ip_address":"192.0.2.7","port":443,"hostname":"report.example"}]"#,
+        "; a list\n192.0.2.0/25 ; SBL1\n",
+        "{\"cidr\":\"192.0.2.0/25\",\"sblid\":\"SBL1\"}\n{\"type\":\"metadata\",\"terms\":\"https://report.example\"}\n",
+        "ExitNode 0011BD2485AD45D984EC4159C88FC066E5E3300E\nPublished 2026-08-01 01:00:00\nExitAddress 192.0.2.7 2026-08-01 02:00:00\n",
+        "# id,ioc_value,reference\n1,192.0.2.7:443,report.example\n",
+        r#"{"Event":{"Attribute":[{"type":"ip-dst|port","value":"192.0.2.7|443"}]}}"#,
+    ] {
+        assert_eq!(listed(feed, "192.0.2.7 report.example"), (vec!["192.0.2.7"], None), "{feed}");
+    }
+}
+
+#[test]
+fn every_column_of_indicators_counts() {
+    let values = format!("192.0.2.7 bad.example {HASH}");
+    let feed = format!("ip,domain,sha256\n192.0.2.7,bad.example,\n,,{HASH}\n");
+    assert_eq!(listed(&feed, &values), (values.split(' ').collect(), None));
+}
+
+#[test]
+fn stix_indicators_expire_and_those_that_cannot_be_matched_are_counted() {
+    let indicator = |(pattern, year)| serde_json::json!({"type": "indicator", "pattern": pattern, "valid_until": format!("{year}-01-01T00:00:00.000Z")});
+    let objects = [
+        ("[ipv4-addr:value IN ('192.0.2.1', '192.0.2.2')]", 2027),
+        ("[network-traffic:dst_ref.type = 'ipv4-addr' AND network-traffic:dst_ref.value = '192.0.2.3']", 2027),
+        ("[ipv4-addr:value = '192.0.2.4']", 2026),
+        ("[ipv4-addr:value = '192.0.2.5'] AND [url:value = 'http://a.example']", 2027),
+    ];
+    let bundle = serde_json::json!({"type": "bundle", "objects": objects.map(indicator)});
+    let (found, warning) = listed(&bundle.to_string(), "192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4 192.0.2.5");
+    assert_eq!(found, ["192.0.2.1", "192.0.2.2", "192.0.2.3"]);
+    assert!(warning.unwrap().starts_with("1 entry"));
 }
 
 #[test]

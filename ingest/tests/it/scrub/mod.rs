@@ -4,6 +4,7 @@ mod bounded;
 mod event;
 mod evidence;
 mod harmless;
+mod identifiers;
 mod laws;
 mod order;
 mod personal;

@@ -23,6 +23,10 @@ const PREAMBLE_BYTES: usize = 8 * 1024;
 const TABLE_HEAD_BYTES: usize = 32 * 1024;
 /// Idle time after which a file in a whole-file format counts as complete.
 const WHOLE_AFTER: Duration = Duration::from_secs(5);
+/// Idle time after which a line without a line feed counts as complete, as the last one of a crashed program is.
+const LINE_ENDS_AFTER: Duration = Duration::from_secs(20);
+/// A program that buffers its output writes multiples of this size, and rests in the middle of a line.
+const BUFFER_BYTES: u64 = 4096;
 /// How long an incomplete event in a renamed file waits for the next file.
 const ROTATED_WITHIN: Duration = Duration::from_secs(5);
 
@@ -54,6 +58,8 @@ pub(super) struct Follow {
     kept: Option<(u64, Vec<Span>)>,
     opened: Instant,
     last_read: Instant,
+    /// The last two lengths at which the file has rested.
+    rests: [u64; 2],
     /// When to check whether pending lines form a complete event.
     ask: Option<Instant>,
     /// The globs match it.
@@ -106,6 +112,7 @@ impl Follow {
             again,
             opened: last_read,
             last_read,
+            rests: [at; 2],
             ask: Some(last_read + continuation()),
             found: true,
             is_new: true,
@@ -182,6 +189,16 @@ impl Follow {
         if self.ask.is_some_and(|ask| ask <= now) && !self.is_awaited && !self.may_go_on_elsewhere(now) {
             self.reading.idle(gather);
             self.ask = self.reading.awaits_part().then(|| now + continuation());
+        }
+        let length = self.reading.fed();
+        if self.rests[1] != length {
+            self.rests = [self.rests[1], length];
+        }
+        let is_buffered =
+            [length, length.abs_diff(self.rests[0])].iter().any(|bytes| bytes.is_multiple_of(BUFFER_BYTES));
+        let is_cut_off = self.reading.is_within_line() && !self.reading.is_whole() && !is_buffered;
+        if is_cut_off && now - self.last_read >= LINE_ENDS_AFTER {
+            self.reading.end_line(gather, job.counts());
         }
         if self.reading.is_whole() && now - self.last_read >= WHOLE_AFTER {
             self.finish(job, gather);

@@ -258,6 +258,12 @@ impl Reading {
         }
     }
 
+    /// Makes an event of the unterminated line. Unlike [`Reading::finish`], it keeps what the decoder has learned.
+    pub(super) fn end_line(&mut self, gather: &mut Batcher, counts: &Counts) {
+        self.skip(self.fed, gather, counts);
+        self.idle(gather);
+    }
+
     /// Updates the resume point, since the format may have been detected and pending lines may have become events.
     fn settle(&mut self) {
         // Resumed in the middle, a binary file might pass for text.

@@ -346,3 +346,20 @@ async fn positions_of_an_earlier_version_are_understood() {
     let expected: Vec<String> = (2..4).chain(50..60).map(crate::event).collect();
     assert_eq!(messages(&kept), expected.into_iter().map(|text| (text, 1)).collect::<Vec<_>>());
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_last_line_of_a_crash_comes_once_although_it_has_no_end() {
+    for format in [Format::Lines, Format::Detect] {
+        let files = Files::new();
+        let kept = RecordingIntake::new();
+        files.append("app.log", "one\ntwo");
+        let at = TestSource::with(with(&files, "app.log", format, false), &files.state(), kept.clone()).await;
+        kept.soon(2).await;
+        at.stop().await;
+        files.append("app.log", "three\n");
+        let at = TestSource::with(with(&files, "app.log", format, false), &files.state(), kept.clone()).await;
+        kept.soon(3).await;
+        at.stop().await;
+        assert_eq!(messages(&kept), once(&["one", "three", "two"]));
+    }
+}

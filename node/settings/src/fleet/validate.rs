@@ -106,8 +106,13 @@ pub(super) fn without_secrets(document: &Document) -> Document {
 pub(super) fn forbidden(document: &Document) -> Vec<Fault> {
     let mut errors = document.faults.clone();
     errors.extend(document.sources.iter().flat_map(forbidden_in_source));
-    let stages = pipelines(document).flat_map(items).flat_map(entries);
-    errors.extend(stages.filter(|stage| stage.key == "plugin").map(own_only));
+    let stages = || pipelines(document).flat_map(items).flat_map(entries);
+    errors.extend(stages().filter(|stage| stage.key == "plugin").map(own_only));
+    // It would have every node of the group connect to a server.
+    for option in stages().filter(|stage| stage.key == "threat").flat_map(|stage| entries(&stage.value)) {
+        let lists = items(&option.value).iter().chain([&option.value]);
+        errors.extend(lists.flat_map(entries).filter(|it| it.key == "url").map(own_only));
+    }
     if let Some(section) = &document.retention {
         let (_, reader) = crate::retention::read(section);
         errors.extend(reader.faults.into_iter().map(|(at, message)| fault(at, message)));

@@ -39,7 +39,7 @@ pub(crate) struct Batch {
     /// Result of format detection; set on the first batch of an input.
     pub(crate) decision: Option<Decision>,
     /// Assumptions made while parsing; set on one batch of an input.
-    pub(crate) notes: Vec<&'static str>,
+    pub(crate) notes: Vec<String>,
 }
 
 impl Batch {

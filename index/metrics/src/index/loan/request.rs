@@ -9,6 +9,7 @@ use vigil_model::ranges::{self, Ranges};
 use vigil_model::{LogNumber, Timestamp};
 use vigil_promql::{LabelMatcher, Selection, TextTest, Whole};
 use vigil_query::TimeRange;
+use vigil_query::logql::NameList;
 
 use super::LoanError;
 use crate::index::reader::LISTING_MARGIN_MS;
@@ -183,11 +184,14 @@ impl SentMatcher {
     fn of(matcher: &LabelMatcher) -> SentMatcher {
         let (text, compiled) = match &matcher.test {
             TextTest::Equal(text) | TextTest::NotEqual(text) => (text.clone(), None),
+            // No expression compiles to an empty text, so a member of an earlier release refuses it.
+            TextTest::Listed(list) | TextTest::NotListed(list) => (list.text().to_owned(), Some(String::new())),
             TextTest::Matches(whole) | TextTest::NotMatches(whole) => {
                 (whole.text().to_owned(), Some(whole.pattern().text().to_owned()))
             }
         };
-        let is_negated = matches!(matcher.test, TextTest::NotEqual(_) | TextTest::NotMatches(_));
+        let is_negated =
+            matches!(matcher.test, TextTest::NotEqual(_) | TextTest::NotMatches(_) | TextTest::NotListed(_));
         SentMatcher { label: matcher.label.clone(), is_negated, text, compiled }
     }
 
@@ -196,6 +200,10 @@ impl SentMatcher {
         let test = match &self.compiled {
             None if self.is_negated => TextTest::NotEqual(self.text.clone()),
             None => TextTest::Equal(self.text.clone()),
+            Some(compiled) if compiled.is_empty() => {
+                let list = NameList::parse(&self.text)?;
+                if self.is_negated { TextTest::NotListed(list) } else { TextTest::Listed(list) }
+            }
             Some(compiled) => {
                 let same = |whole: Result<Whole, _>| whole.ok().filter(|whole| whole.pattern().text() == compiled);
                 let whole = same(Whole::with_ascii_classes(&self.text)).or_else(|| same(Whole::new(&self.text)))?;

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Conversion;
+use super::NameList;
 use crate::BadPattern;
 use crate::regex_budget::validate_alone;
 use crate::wire::nested;
@@ -27,6 +28,10 @@ pub enum TextTest {
     Matches(Whole),
     /// `!~`
     NotMatches(Whole),
+    /// `=~`, with more names than a compiled expression can hold.
+    Listed(NameList),
+    /// The same for `!~`.
+    NotListed(NameList),
 }
 
 /// A regular expression that must match the whole text.
@@ -74,6 +79,8 @@ impl TextTest {
             TextTest::NotEqual(own) => own != text,
             TextTest::Matches(whole) => whole.anchored.regex().is_match(text),
             TextTest::NotMatches(whole) => !whole.anchored.regex().is_match(text),
+            TextTest::Listed(list) => list.matches(text),
+            TextTest::NotListed(list) => !list.matches(text),
         }
     }
 }

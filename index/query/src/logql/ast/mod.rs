@@ -3,6 +3,7 @@
 mod label;
 mod line;
 mod metric;
+mod name_list;
 mod stage;
 pub(super) mod template;
 
@@ -12,6 +13,7 @@ pub use metric::{
     Binary, Conversion, LabelReplace, LogRange, Metric, RangeAggregation, RangeFunction, Unwrap, VectorAggregation,
     VectorFunction,
 };
+pub use name_list::NameList;
 pub use stage::{Assignment, LabelFormat, PathPart, PatternPart, Pick, Span, Stage, StageKind};
 pub use template::Template;
 

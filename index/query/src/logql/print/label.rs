@@ -18,6 +18,8 @@ impl fmt::Display for TextTest {
             TextTest::NotEqual(text) => write!(f, "!={}", Quoted(text)),
             TextTest::Matches(whole) => write!(f, "=~{}", Quoted(whole.text())),
             TextTest::NotMatches(whole) => write!(f, "!~{}", Quoted(whole.text())),
+            TextTest::Listed(list) => write!(f, "=~{}", Quoted(list.text())),
+            TextTest::NotListed(list) => write!(f, "!~{}", Quoted(list.text())),
         }
     }
 }

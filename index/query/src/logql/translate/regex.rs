@@ -1,7 +1,7 @@
 //! Simplifies regular expressions into text tests that the index can prune by.
 
 use super::test::{Fields, first_of};
-use crate::logql::ast::Whole;
+use crate::logql::ast::{NameList, Whole};
 use crate::{Case, FieldTest, Filter, Pattern, Set};
 
 /// Returns a filter for events whose whole label matches. A missing label counts as empty.
@@ -13,6 +13,11 @@ pub(super) fn whole(whole: &Whole, fields: &Fields<'_>) -> Filter {
         &|field| test.clone().map_or_else(|| super::test::exists(field), |test| Filter::field(field, test)),
         missing,
     )
+}
+
+/// Like [`whole`], for a list of names.
+pub(super) fn listed(list: &NameList, fields: &Fields<'_>) -> Filter {
+    first_of(fields, &|field| list.filter(field), list.matches("").then_some(Filter::All))
 }
 
 /// Returns a test equivalent to the regex, or `None` if any value matches.

@@ -55,6 +55,8 @@ pub(super) fn matcher(LabelMatcher { label, test }: &LabelMatcher, labels: &Labe
         TextTest::NotEqual(text) => equal(text, &fields).negated(),
         TextTest::Matches(whole) => regex::whole(whole, &fields),
         TextTest::NotMatches(whole) => regex::whole(whole, &fields).negated(),
+        TextTest::Listed(list) => regex::listed(list, &fields),
+        TextTest::NotListed(list) => regex::listed(list, &fields).negated(),
     }
 }
 
@@ -67,6 +69,8 @@ fn service(test: &TextTest, fields: &Fields<'_>) -> Filter {
         TextTest::Matches(whole) if matches!(whole.text(), ".+" | ".*") => return Filter::All,
         TextTest::Matches(whole) => regex::whole(whole, fields),
         TextTest::NotMatches(whole) => regex::whole(whole, fields).negated().and(missing(fields).negated()),
+        TextTest::Listed(list) => regex::listed(list, fields),
+        TextTest::NotListed(list) => regex::listed(list, fields).negated().and(missing(fields).negated()),
     };
     if test.holds(UNKNOWN_SERVICE) { known.or(missing(fields)) } else { known }
 }

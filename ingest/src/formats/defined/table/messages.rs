@@ -51,7 +51,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         name: "paloalto",
         has: ",TRAFFIC,",
         patterns: &[
-            r"^[^,]*,(?P<timestamp>[^,]*),(?P<observer.serial_number>[^,]*),TRAFFIC,(?P<panw.subtype>[^,]*),[^,]*,[^,]*,(?P<source.ip>[^,]*),(?P<destination.ip>[^,]*),(?P<source.nat.ip>[^,]*),(?P<destination.nat.ip>[^,]*),(?P<rule.name>[^,]*),(?P<source.user.name>[^,]+)?,(?P<destination.user.name>[^,]+)?,(?P<network.application>[^,]*),[^,]*,(?P<observer.ingress.zone>[^,]*),(?P<observer.egress.zone>[^,]*),(?:[^,]*,){6}%{INT:source.port:int},%{INT:destination.port:int},(?:[^,]*,){3}(?P<network.transport>[^,]*),(?P<event.action>[^,]*),%{INT:network.bytes:int},.*$",
+            r"^[^,]*,(?P<timestamp>[^,]*),(?P<observer.serial_number>[^,]*),TRAFFIC,(?P<panw.subtype>[^,]*),[^,]*,[^,]*,(?P<source.ip>[^,]*),(?P<destination.ip>[^,]*),(?P<source.nat.ip>[^,]*),(?P<destination.nat.ip>[^,]*),(?P<rule.name>[^,]*),(?P<source.user.name>[^,]+)?,(?P<destination.user.name>[^,]+)?,(?P<network.application>[^,]*),[^,]*,(?P<observer.ingress.zone>[^,]*),(?P<observer.egress.zone>[^,]*),(?:[^,]*,){6}%{INT:source.port:int},%{INT:destination.port:int},(?:[^,]*,){3}(?P<network.transport>[^,]*),(?P<event.action>[^,]*),%{INT:network.bytes:int},(?P<timestamp.columns>.*)$",
         ],
         samples: [
             "1,2026/08/01 12:00:00,007200001056,TRAFFIC,end,1210,2026/08/01 12:00:00,192.0.2.7,10.0.0.1,0.0.0.0,0.0.0.0,allow-all,,,ssl,vsys1,trust,untrust,eth1,eth2,panorama,2026/08/01 12:00:00,36459,1,39681,443,0,0,0x0,tcp,allow,43135,24629,18506,189",
@@ -63,7 +63,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         name: "paloalto-threat",
         has: ",THREAT,",
         patterns: &[
-            r#"^[^,]*,(?P<timestamp>[^,]*),(?P<observer.serial_number>[^,]*),THREAT,(?P<panw.subtype>[^,]*),[^,]*,[^,]*,(?P<source.ip>[^,]*),(?P<destination.ip>[^,]*),(?P<source.nat.ip>[^,]*),(?P<destination.nat.ip>[^,]*),(?P<rule.name>[^,]*),(?P<source.user.name>[^,]+)?,(?P<destination.user.name>[^,]+)?,(?P<network.application>[^,]*),[^,]*,(?P<observer.ingress.zone>[^,]*),(?P<observer.egress.zone>[^,]*),(?:[^,]*,){6}%{INT:source.port:int},%{INT:destination.port:int},(?:[^,]*,){3}(?P<network.transport>[^,]*),(?P<event.action>[^,]*),(?:"(?P<panw.target>[^"]*)"|[^,]*),(?P<panw.threat>[^,]*),(?P<panw.category>[^,]*),(?P<panw.severity>[^,]*),.*$"#,
+            r#"^[^,]*,(?P<timestamp>[^,]*),(?P<observer.serial_number>[^,]*),THREAT,(?P<panw.subtype>[^,]*),[^,]*,[^,]*,(?P<source.ip>[^,]*),(?P<destination.ip>[^,]*),(?P<source.nat.ip>[^,]*),(?P<destination.nat.ip>[^,]*),(?P<rule.name>[^,]*),(?P<source.user.name>[^,]+)?,(?P<destination.user.name>[^,]+)?,(?P<network.application>[^,]*),[^,]*,(?P<observer.ingress.zone>[^,]*),(?P<observer.egress.zone>[^,]*),(?:[^,]*,){6}%{INT:source.port:int},%{INT:destination.port:int},(?:[^,]*,){3}(?P<network.transport>[^,]*),(?P<event.action>[^,]*),(?:"(?P<panw.target>[^"]*)"|[^,]*),(?P<panw.threat>[^,]*),(?P<panw.category>[^,]*),(?P<panw.severity>[^,]*),(?P<timestamp.columns>.*)$"#,
         ],
         samples: [
             r#"1,2026/08/01 12:00:00,0072,THREAT,url,1,2026/08/01 12:00:00,192.0.2.7,10.0.0.1,0.0.0.0,0.0.0.0,web,,,ssl,vsys1,lan,wan,eth1,eth2,all,2026/08/01 12:00:00,7,1,5100,443,0,0,0x0,tcp,alert,"shop.example/a,b",(9999),shopping,low,client-to-server"#,
@@ -75,7 +75,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         name: "paloalto-system",
         has: ",SYSTEM,",
         patterns: &[
-            r#"^[^,]*,(?P<timestamp>[^,]*),(?P<observer.serial_number>[^,]*),SYSTEM,(?P<panw.subtype>[^,]*),(?:[^,]*,){3}(?P<event.action>[^,]*),(?:[^,]*,){4}(?P<panw.severity>[^,]*),(?:"(?P<panw.description>[^"]*)")?.*$"#,
+            r#"^[^,]*,(?P<timestamp>[^,]*),(?P<observer.serial_number>[^,]*),SYSTEM,(?P<panw.subtype>[^,]*),(?:[^,]*,){3}(?P<event.action>[^,]*),(?:[^,]*,){4}(?P<panw.severity>[^,]*),(?:"(?P<panw.description>[^"]*)")?(?P<timestamp.columns>.*)$"#,
         ],
         samples: [
             r#"1,2026/08/01 12:00:00,0072,SYSTEM,auth,1,2026/08/01 12:00:00,,auth-fail,admins,0,0,general,medium,"ana, from 192.0.2.7",7,0x0"#,

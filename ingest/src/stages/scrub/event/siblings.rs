@@ -1,4 +1,4 @@
-//! Finds fields that are secret because of a sibling field.
+//! Finds fields that are secret, or are not, because of a sibling field.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -13,6 +13,10 @@ use crate::stages::scrub::judge::{ValueContext, is_secret};
 use crate::stages::scrub::names::{NameClass, is_label, is_labelled_by, is_value_key, last_word};
 use crate::stages::scrub::scrubber::Scrubber;
 use crate::stages::scrub::{aws, private_key};
+
+/// The longest word in the name of a Kubernetes object, and the longest generated suffix.
+const WORD_BYTES_MAX: usize = 20;
+const SUFFIX_BYTES_MAX: usize = 10;
 
 /// What a field reveals about its siblings.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -87,6 +91,28 @@ impl Scrubber {
                     .nth(*sibling)
                     .and_then(|value| sibling_edit(clue, label, &name[parent.len()..], &text(&value)));
                 edits.extend(edit.map(|edit| (*sibling, edit)));
+            }
+        }
+    }
+
+    /// In metrics about Kubernetes, `secret` is the name of an object. Only its shape can make it a secret.
+    pub(super) fn spare_names_of_secrets(&self, fields: &RecordBuilder, edits: &mut Edits) {
+        let Some(metric) = fields.get("__name__").and_then(|name| name.as_str()) else { return };
+        if !metric.starts_with("kube_") && !fields.contains("namespace") {
+            return;
+        }
+        let is_word = |part: &[u8]| {
+            part.iter().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9'))
+                && part.len() <= if part.iter().any(u8::is_ascii_digit) { SUFFIX_BYTES_MAX } else { WORD_BYTES_MAX }
+        };
+        for (n, name) in fields.names().enumerate() {
+            if matches!(name, b"secret" | b"tls_secret" | b"image_pull_secret")
+                && !self.names.adds(name)
+                && let Some(value) = fields.nth_text(n)
+                && value.split(|byte| b"-.".contains(byte)).all(is_word)
+                && self.cuts(name, value).is_empty()
+            {
+                edits.remove(&n);
             }
         }
     }

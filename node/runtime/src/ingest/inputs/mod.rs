@@ -14,6 +14,7 @@ mod rollout;
 pub mod scrubbed;
 mod state;
 mod switch;
+mod threat_feeds;
 pub mod trace;
 pub(crate) mod upkeep;
 
@@ -162,12 +163,13 @@ impl Inputs {
         let scrape = scrape(&loaded.sections, &layers.variables);
         let files = read.files.into_iter().chain(std::mem::take(&mut alerts.files)).chain(scrape.files);
         let watched = watch_all(loaded, files.collect());
-        if !read.problems.is_empty() {
+        if read.problems.iter().any(|problem| problem.severity == Severity::Error) {
             return Err(InputError::Settings(read.problems));
         }
         if scrape.problems.iter().any(|problem| problem.severity == Severity::Error) {
             return Err(InputError::Settings(scrape.problems));
         }
+        state.note_stage_warnings(&read.problems);
         alert_state.alerting.replace(alerts);
         *state.ambiguous_ages.lock() = loaded.fixed_ambiguous_ages();
         *state.config_file.lock() = loaded.files.first().and_then(|file| std::path::absolute(file).ok());
@@ -255,6 +257,7 @@ impl Inputs {
             self.reload().await;
         }
         self.poll_fleet_files().await;
+        self.state.threat_feeds.fetch_due();
         self.refresh_certificates();
     }
 
@@ -317,6 +320,7 @@ impl Inputs {
 
         // Nothing has changed so far, and nothing fails from here on.
         self.own = Arc::new(own);
+        self.state.note_stage_warnings(&read.problems);
         self.alert_state.alerting.replace(alerts);
         self.scraping.configure(scrape.settings);
         self.configure_plugins(&loaded);

@@ -9,10 +9,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use vigil_backend::{CertificateStatus, Metrics, ProblemStatus, Status};
-use vigil_settings::AmbiguousAge;
+use vigil_settings::{AmbiguousAge, Problem};
 
 use super::NEEDS_RESTART;
 use super::host::HostState;
+use super::threat_feeds::ThreatFeeds;
 use crate::base::metrics;
 use crate::base::subsystem::Subsystem;
 
@@ -31,6 +32,15 @@ pub(crate) struct InputState {
     /// The settings file that takes precedence.
     pub(super) config_file: Mutex<Option<PathBuf>>,
     pub(super) host: Arc<HostState>,
+    pub(super) threat_feeds: ThreatFeeds,
+    /// What is amiss with the stages of the node's own file, such as skipped entries of a list.
+    stage_warnings: Mutex<Vec<String>>,
+}
+
+impl InputState {
+    pub(super) fn note_stage_warnings(&self, problems: &[Problem]) {
+        *self.stage_warnings.lock() = problems.iter().map(|problem| problem.message.clone()).collect();
+    }
 }
 
 impl Subsystem for Arc<InputState> {
@@ -45,6 +55,8 @@ impl Subsystem for Arc<InputState> {
             status.warnings.push(NEEDS_RESTART.to_owned());
         }
         status.warnings.extend(self.ambiguous_ages.lock().iter().map(AmbiguousAge::warning));
+        status.warnings.extend(self.stage_warnings.lock().iter().cloned());
+        status.warnings.extend(self.threat_feeds.warnings());
         self.host.add_status(status);
         status.certificates.clone_from(&self.certificates.lock());
         status.add_problems(self.uncovered_name.lock().clone());

@@ -144,6 +144,7 @@ impl Inputs {
         self.fleet_files = fleet_files;
         self.stale_files = None;
         let sources = Arc::new(sources);
+        tokio::task::block_in_place(|| self.state.threat_feeds.configure(&sources, &self.settings));
         self.shared.plugins.scrub_like(&sources);
         // First, so that no new socket takes events before its pipeline is known.
         let before = std::mem::replace(&mut *self.shared.sources.write(), Arc::clone(&sources));

@@ -1,0 +1,113 @@
+//! Regular expressions that only list names, as a dashboard's "All" does with thousands of hosts.
+//!
+//! Compiled, each unescaped dot would take a kilobyte. A sorted list needs little more memory than its text.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{Case, FieldTest, Filter, Glob, Set};
+
+/// Stands for a dot, which matches any character. It sorts before all others.
+const ANY: char = '\0';
+
+/// Alternatives such as `(web-1.example|web-2\.example)`, of which one must match the whole text.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct NameList {
+    text: Arc<str>,
+    /// Sorted, so that those with the same beginning are neighbours.
+    names: Arc<[Vec<char>]>,
+}
+
+impl NameList {
+    /// Returns `None` if the expression has anything but alternatives of plain characters and dots.
+    pub fn parse(text: &str) -> Option<NameList> {
+        let grouped =
+            text.strip_prefix("(?:").or_else(|| text.strip_prefix('(')).and_then(|rest| rest.strip_suffix(')'));
+        let mut letters = grouped.unwrap_or(text).chars();
+        let mut names = Vec::new();
+        let mut name = Vec::new();
+        while let Some(letter) = letters.next() {
+            match letter {
+                '|' => names.push(std::mem::take(&mut name)),
+                '.' => name.push(ANY),
+                '\\' => name.push(letters.next().filter(char::is_ascii_punctuation)?),
+                ANY | '+' | '*' | '?' | '(' | ')' | '[' | ']' | '{' | '}' | '^' | '$' => return None,
+                plain => name.push(plain),
+            }
+        }
+        names.push(name);
+        names.sort_unstable();
+        Some(NameList { text: text.into(), names: names.into() })
+    }
+
+    /// Returns the expression as it was written.
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    pub fn matches(&self, text: &str) -> bool {
+        // Each entry has the names that match the text's first characters, their number, and the text's rest.
+        let mut open = vec![(&self.names[..], 0, text.chars())];
+        while let Some((names, at, mut rest)) = open.pop() {
+            let Some(letter) = rest.next() else {
+                if names[0].len() == at {
+                    return true;
+                }
+                continue;
+            };
+            for wanted in [Some(ANY), (letter != ANY).then_some(letter)].into_iter().flatten() {
+                let from = names.partition_point(|name| name.get(at) < Some(&wanted));
+                let to = names.partition_point(|name| name.get(at) <= Some(&wanted));
+                if from < to {
+                    open.push((&names[from..to], at + 1, rest.clone()));
+                }
+            }
+        }
+        false
+    }
+
+    /// Returns a filter for the events whose field is present and matches.
+    pub fn filter(&self, field: &str) -> Filter {
+        let (patterns, plain): (Vec<_>, Vec<_>) = self.names.iter().partition(|name| name.contains(&ANY));
+        let likes = patterns.into_iter().map(|name| FieldTest::Like(glob(name), Case::Exact));
+        let exact = FieldTest::In(Set::Values(plain.into_iter().map(String::from_iter).collect()));
+        Filter::Or(likes.chain([exact]).map(|test| Filter::field(field, test)).collect())
+    }
+}
+
+fn glob(name: &[char]) -> Glob {
+    let plain_parts = name.split(|letter| *letter == ANY).map(|part| Glob::plain(&String::from_iter(part)).to_string());
+    Glob::new(&plain_parts.collect::<Vec<_>>().join("?"))
+}
+
+impl TryFrom<String> for NameList {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<NameList, &'static str> {
+        NameList::parse(&text).ok_or("not a list of names")
+    }
+}
+
+impl From<NameList> for String {
+    fn from(list: NameList) -> String {
+        list.text().to_owned()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::super::{TextTest, Whole};
+    use super::NameList;
+
+    proptest! {
+        #[test]
+        fn a_list_matches_what_its_regular_expression_does(list in r"([aé.|]|\\\.){0,12}", text in "[aé.\n\0]{0,3}") {
+            let regex = TextTest::Matches(Whole::with_ascii_classes(&list).unwrap());
+            prop_assert_eq!(NameList::parse(&format!("({list})")).unwrap().matches(&text), regex.holds(&text));
+        }
+    }
+}
