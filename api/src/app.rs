@@ -17,6 +17,7 @@ use vigil_signin::sso::Sso;
 
 use crate::auth::rates::Rates;
 use crate::http::failure::Failure;
+use crate::inputs::elastic::repeats::DocumentLocks;
 use crate::limits::{
     ANSWERS_UNREAD_BYTES_MAX, ANSWERS_UNREAD_BYTES_MIN, CONNECTIONS_USUAL, INGEST_REQUESTS_MAX, TAILS_MAX,
 };
@@ -208,6 +209,7 @@ pub(crate) struct App {
     pub(crate) meter: Meter,
     pub(crate) limits: Limits,
     pub(crate) attempts: Attempts,
+    pub(crate) document_locks: DocumentLocks,
     pub(crate) local: Local,
     pub(crate) needs: NeedTable,
     pub(crate) assets: AssetCache,
@@ -243,6 +245,7 @@ impl App {
             meter: Meter::default(),
             limits,
             attempts: Attempts::default(),
+            document_locks: DocumentLocks::default(),
             local: Local::default(),
             needs,
             hec_receipt: AtomicU64::new(first_receipt),

@@ -1,7 +1,7 @@
 //! Collects decoded records in chunks that fit one submission.
 
 use vigil_model::limits::{BODY_BYTES_MAX, SUBMISSION_RECORDS_MAX};
-use vigil_model::{Class, RecordBuilder, RecordError, Records, Timestamp};
+use vigil_model::{Class, Record, RecordBuilder, RecordError, Records, Timestamp};
 
 use crate::limits::REJECTS_NAMED_MAX;
 use crate::{Refusal, Transforms, truncate};
@@ -97,6 +97,29 @@ impl Batch {
         self.bytes = Vec::new();
         self.ends = Vec::new();
         self.take_full()
+    }
+
+    /// Returns the records not yet taken.
+    pub fn waiting(&mut self) -> impl Iterator<Item = Record<'_>> {
+        self.close();
+        self.full.iter().flat_map(Records::iter).flatten()
+    }
+
+    /// Drops the waiting records for which `keeps`, called in order, returns `false`.
+    pub fn retain(&mut self, mut keeps: impl FnMut(&Record<'_>) -> bool) {
+        for chunk in self.take_rest() {
+            for record in chunk.iter().flatten() {
+                if keeps(&record) {
+                    self.bytes.extend_from_slice(record.bytes());
+                    self.ends.push(self.bytes.len() as u32);
+                } else {
+                    self.accepted -= 1;
+                    self.time_assumed -= u64::from(record.time_assumed());
+                    self.dropped += 1;
+                }
+            }
+            self.close();
+        }
     }
 
     /// Returns the rejects of the whole body so far.

@@ -26,6 +26,11 @@ pub trait SearchBackend: Send + Sync {
     /// Runs a query. Dropping the future cancels it.
     fn query(&self, request: QueryRequest) -> Boxed<'static, Result<QueryAnswer, QueryFailure>>;
 
+    /// Like [`SearchBackend::query`], but waits for no other member.
+    fn query_locally(&self, request: QueryRequest) -> Boxed<'static, Result<QueryAnswer, QueryFailure>> {
+        self.query(request)
+    }
+
     /// Returns a supervisor that charges `query.memory` for what a front end holds between queries.
     fn supervise_query(&self) -> vigil_index::Supervisor {
         vigil_index::QueryMemory::new(u64::MAX).supervise(crate::requester::current())

@@ -77,7 +77,7 @@ async fn the_text_of_an_answer_is_as_clients_search_it() {
     ] {
         assert_eq!(bulk(&node, path, body).await, answer, "{path}");
     }
-    assert_eq!(node.fake.messages().len(), 5);
+    assert_eq!(node.fake.messages().len(), 1, "it is always the same document");
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! Decodes Elasticsearch's `_bulk`: one action per line, most followed by a document. Each action gets its own result.
 //!
-//! `create` and `index` are equivalent: the log is append-only, so an event with a known `_id` is a new event. The
-//! client's `_id` is stored as `event.id`, which a deduplicating stage can use, and the index as `index`. If the
+//! `create` and `index` are equivalent: the log is append-only, so another document with a known `_id` is a new event. The
+//! client's `_id` is stored as `event.id`, and the index as `index`. If the
 //! document already has such a field, `elastic.id` and `elastic.index` are used. `update` and `delete` are rejected
 //! individually.
 
@@ -21,7 +21,7 @@ use crate::{Batch, Refusal};
 /// The field for the index, and its fallback if the document already has that field.
 const INDEX: [&str; 2] = ["index", "elastic.index"];
 /// The field for the client's `_id`, and its fallback.
-const EVENT_ID: [&str; 2] = ["event.id", "elastic.id"];
+pub const EVENT_ID: [&str; 2] = ["event.id", "elastic.id"];
 
 /// The operation of an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,7 +57,7 @@ impl Verb {
 pub enum Outcome {
     /// The document was added to the batch.
     Kept,
-    /// A stage dropped the document.
+    /// A stage dropped the document, or it is stored already.
     Dropped,
     /// The document was rejected.
     Refused(Refusal),
@@ -73,6 +73,8 @@ pub struct Item {
     pub index: Option<Arc<str>>,
     /// The client's `_id`, or else one derived from the document.
     pub id: String,
+    /// Whether the client has chosen the `_id`.
+    pub has_own_id: bool,
     pub outcome: Outcome,
 }
 
@@ -148,9 +150,10 @@ impl BulkAction<'_> {
             }
             (Verb::Create | Verb::Index, Some(document)) => self.kept(document, writer, now, out),
         };
+        let has_own_id = self.id.is_some();
         let id =
             self.id.unwrap_or_else(|| made_id(self.index.as_deref(), self.line, self.document.unwrap_or_default()));
-        Item { verb: self.verb, index: self.index, id, outcome }
+        Item { verb: self.verb, index: self.index, id, has_own_id, outcome }
     }
 
     fn kept(&self, document: &[u8], writer: &mut Writer, now: Timestamp, out: &mut Batch) -> Outcome {

@@ -13,6 +13,7 @@ use vigil_ingest::InputKind;
 use vigil_ingest::protocols::bulk;
 
 use super::filter::Filter;
+use super::repeats::deliver_new;
 use super::response::{End, ends, write};
 use super::{elastic_error, index_of, usual};
 use crate::app::App;
@@ -95,9 +96,9 @@ async fn take(app: &Arc<App>, index: Option<String>, request: Request) -> Result
     let (intake, body) = Intake::open(app, InputKind::Elastic, &parts, body, usual()).await?;
     let decode =
         move |body: &[u8], writer: &mut _, now, out: &mut _| bulk::bulk(body, index.as_deref(), writer, now, out);
-    let (mut batch, read) = intake.decode(body, decode).await?;
-    let items = read.map_err(|why| intake.undecodable(why))?;
-    let delivered = intake.deliver(&mut batch).await;
+    let (batch, read) = intake.decode(body, decode).await?;
+    let mut items = read.map_err(|why| intake.undecodable(why))?;
+    let delivered = deliver_new(intake, batch, &mut items).await;
     let refused = delivered.failure.as_ref().map_or(StatusCode::TOO_MANY_REQUESTS, status);
     if let (0, Some(failure)) = (delivered.accepted, &delivered.failure) {
         return Err(failure.clone());

@@ -11,6 +11,7 @@ use vigil_ingest::InputKind;
 use vigil_ingest::protocols::bulk::{self, Outcome};
 
 use super::errors::error;
+use super::repeats::deliver_new;
 use super::{elastic_error, index_of, usual};
 use crate::app::App;
 use crate::auth::need::Need;
@@ -100,13 +101,13 @@ async fn take(app: &Arc<App>, index: String, id: Option<String>, request: Reques
     let decode = move |body: &[u8], writer: &mut _, now, out: &mut _| {
         bulk::document(body, &of_path, id.as_deref(), writer, now, out)
     };
-    let (mut batch, item) = intake.decode(body, decode).await?;
+    let (batch, mut item) = intake.decode(body, decode).await?;
     if let Outcome::Refused(refusal) = &item.outcome {
         app.meter.rejected(1);
         let text = error("document_parsing_exception", &refusal.to_string(), StatusCode::BAD_REQUEST);
         return Ok((StatusCode::BAD_REQUEST, [(header::CONTENT_TYPE, "application/json")], text).into_response());
     }
-    if let Some(failure) = intake.deliver(&mut batch).await.failure {
+    if let Some(failure) = deliver_new(intake, batch, std::slice::from_mut(&mut item)).await.failure {
         return Err(failure);
     }
     let created = Created {

@@ -8,6 +8,7 @@ mod document;
 mod errors;
 mod filter;
 mod handshake;
+pub(crate) mod repeats;
 mod response;
 
 use axum::http::HeaderValue;

@@ -96,6 +96,11 @@ impl Queries {
         requester::scope(Requester::Erasure, self.answer_within(Reach::ThisNode, request)).await
     }
 
+    /// Like [`Queries::answer`], from the bodies of this node.
+    pub(crate) async fn answer_locally(self: Arc<Queries>, request: QueryRequest) -> Result<QueryAnswer, QueryFailure> {
+        self.answer_within(Reach::ThisNode, request).await
+    }
+
     async fn answer_within(
         self: Arc<Queries>,
         reach: Reach,

@@ -51,6 +51,10 @@ impl SearchBackend for SearchService {
         Box::pin(async move { queries.answer(request).await })
     }
 
+    fn query_locally(&self, request: QueryRequest) -> Boxed<'static, Result<QueryAnswer, QueryFailure>> {
+        Box::pin(self.queries.clone().answer_locally(request))
+    }
+
     fn supervise_query(&self) -> vigil_index::Supervisor {
         self.queries.supervise()
     }
