@@ -250,9 +250,7 @@ impl Evaluator {
             }
             (Gathered::Rows(_), Head::Gather(_)) => unreachable!("the partial was made for this plan"),
         }
-        if !self.steps.is_empty() {
-            scratch.reset();
-        }
+        scratch.reset();
     }
 
     /// Returns what to retain of a row: its record, from which it can be rebuilt, or the row itself if the record

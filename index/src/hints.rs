@@ -151,7 +151,9 @@ fn missing_after_unpacking(permitted: &PermittedQuery, answer: &Answer, ask: &mu
     let rows = ask(&sample, SAMPLE).ok().filter(|sample| !sample.rows.is_empty())?.rows;
     let known: BTreeSet<&str> = rows.iter().flat_map(|row| row.columns().map(|(name, _)| name)).collect();
     let is_known = |name: &str| match Reference::of(name) {
-        Reference::Stored(name) => known.contains(name),
+        Reference::Stored(name) => {
+            vigil_query::list_paths::lists_above(name).chain([name]).any(|it| known.contains(it))
+        }
         Reference::Common(field) => {
             field.candidates().iter().any(|candidate| !candidate.is_line() && known.contains(candidate.name))
         }

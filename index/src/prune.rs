@@ -7,6 +7,7 @@ mod inside;
 
 use vigil_model::common::{CommonField, LINE_KEY, Reading};
 use vigil_query::common::{Reference, SITE};
+use vigil_query::list_paths::{last_key, lists_above};
 use vigil_query::{Field, FieldTest, Filter, GlobPart, Set, TIME_FIELD, required_literals, words};
 
 use crate::terms::{
@@ -54,7 +55,9 @@ impl Prune {
             Filter::Field { field: Field::Any, test } => of_any(test),
             Filter::Field { field: Field::Named(name), .. } if name == TIME_FIELD || name == SITE => Prune::All,
             Filter::Field { field: Field::Named(name), test } => match Reference::of(name) {
-                Reference::Stored(name) => of_named(field_hash(name.as_bytes()), test),
+                Reference::Stored(name) => {
+                    Prune::or([of_named(field_hash(name.as_bytes()), test), of_lists(name, test)])
+                }
                 Reference::Common(field) => of_common(field, test),
             },
         }
@@ -160,6 +163,23 @@ fn of_any(test: &FieldTest) -> Prune {
 
 fn of_named(field: u64, test: &FieldTest) -> Prune {
     of_test(test, &|word| of_field_word(field, word), Prune::short(ShortTerm::present(field)))
+}
+
+/// Bodies with a list into which a path may lead. The terms of a list are those of its JSON text, whose escapes can
+/// change the words of a value. So a value is asked for only if it is known whole, and needs no escape but for colours.
+fn of_lists(path: &str, test: &FieldTest) -> Prune {
+    let Some(key) = last_key(path).filter(|_| !test.is_verbatim()) else { return Prune::Nothing };
+    let is_plain = |text: &str| text.bytes().all(|byte| matches!(byte, b' '..=b'~')) && text.parse::<f64>().is_err();
+    Prune::or(lists_above(path).map(|list| {
+        let has = |test| of_named(field_hash(list.as_bytes()), &test);
+        let has_value = match test {
+            FieldTest::Exact(text) if is_plain(text) => {
+                Prune::or([has(test.clone()), has(FieldTest::Phrase("u001b".to_owned()))])
+            }
+            _ => Prune::All,
+        };
+        Prune::and([has(FieldTest::Phrase(key.to_owned())), has_value])
+    }))
 }
 
 /// Bodies in which any candidate may match. Each alternative first asks for its field, so an unused name costs one lookup.

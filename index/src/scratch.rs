@@ -4,7 +4,7 @@ use std::cell::{Cell as Counter, RefCell};
 use std::collections::BTreeMap;
 
 use bumpalo::Bump;
-use vigil_model::{List, LogId, Value};
+use vigil_model::{List, LogId, Reader, Value};
 use vigil_query::common::Sites;
 use vigil_query::limits::STEP_BYTES_MAX;
 use vigil_query::stream;
@@ -98,6 +98,13 @@ impl Scratch {
     fn slice(&self, bytes: &[u8]) -> &[u8] {
         self.bytes.set(self.bytes.get() + bytes.len().max(1));
         self.bump.alloc_slice_copy(bytes)
+    }
+
+    /// Copies a value into the arena.
+    pub(crate) fn copy(&self, value: Value<'_>) -> Option<Value<'_>> {
+        let mut bytes = Vec::new();
+        value.encode(&mut bytes);
+        Value::decode(&mut Reader(self.slice(&bytes)))
     }
 
     /// Builds a list of values in the arena.

@@ -4,6 +4,7 @@ use vigil_model::common::{CommonField, LINE_FIELD};
 use vigil_model::limits::RECORD_FIELDS_MAX;
 use vigil_model::{EventId, Record, Timestamp, Value};
 use vigil_query::common::{Reference, SITE, SITE_FIELD, column_name};
+use vigil_query::list_paths::{self, Reached};
 use vigil_query::stream::STREAM_FIELDS;
 use vigil_query::{Fields, Matcher};
 
@@ -57,9 +58,23 @@ impl<'a> View<'a> {
         self.scratch
     }
 
-    /// Returns the value of a column, of a common field, or of the site.
+    /// Returns the value of a column, of a common field, of the site, or at a path into a list.
     #[inline]
     pub(crate) fn get(&self, name: &str) -> Option<Cell<'a>> {
+        self.outside_lists(name).or_else(|| self.inside_lists(name))
+    }
+
+    fn inside_lists(&self, path: &str) -> Option<Cell<'a>> {
+        self.scratch.copy(self.in_lists(path)?.value()).map(Cell::Model)
+    }
+
+    /// Whether a name refers to something other than the column of that name.
+    fn is_derived(&self, name: &str) -> bool {
+        name == SITE || Reference::of(name) != Reference::Stored(name) || self.in_lists(name).is_some()
+    }
+
+    #[inline]
+    fn outside_lists(&self, name: &str) -> Option<Cell<'a>> {
         match Reference::of(name) {
             Reference::Stored(SITE) => self.site(),
             Reference::Stored(stored) if stored.len() == name.len() => self.column(name),
@@ -141,9 +156,9 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Returns the column that selecting `name` adds to a result, if the name [is derived](is_derived).
+    /// Returns the column that selecting `name` adds to a result, if the name [is derived](View::is_derived).
     pub(crate) fn derived(&self, name: &'a str) -> Option<(&'a str, Cell<'a>)> {
-        if is_derived(name) { Some((column_name(name), self.get(name)?)) } else { None }
+        if self.is_derived(name) { Some((column_name(name), self.get(name)?)) } else { None }
     }
 
     /// Sets a column, in place if it exists, otherwise at the end.
@@ -165,7 +180,7 @@ impl<'a> View<'a> {
     pub(crate) fn remove(&mut self, name: &'a str) {
         let name = self.holder(name);
         self.top.retain(|(known, _)| *known != name);
-        if self.of_base(name).is_some() && !self.hidden.contains(&name) {
+        if (self.of_base(name).is_some() || self.in_lists(name).is_some()) && !self.hidden.contains(&name) {
             self.hidden.push(name);
         }
     }
@@ -175,7 +190,7 @@ impl<'a> View<'a> {
         if self.top.is_empty()
             && self.hidden.is_empty()
             && self.only.is_none()
-            && !names.iter().any(|name| is_derived(name))
+            && !names.iter().any(|name| self.is_derived(name))
         {
             self.only = Some(names);
         } else {
@@ -230,11 +245,6 @@ pub(crate) fn put_column<'a>(columns: &mut Vec<(&'a str, Cell<'a>)>, column: (&'
     }
 }
 
-/// Whether a name refers to something other than the column of that name.
-fn is_derived(name: &str) -> bool {
-    name == SITE || Reference::of(name) != Reference::Stored(name)
-}
-
 fn for_each_of_event<'a>(id: EventId, record: &Record<'a>, each: &mut dyn FnMut(&'a str, Cell<'a>)) {
     each(row::TIME, Cell::Model(Value::Time(record.time())));
     each(row::ID, Cell::Id(id));
@@ -252,11 +262,15 @@ impl Fields for View<'_> {
     }
 
     fn value(&self, name: &str) -> Option<Value<'_>> {
-        self.get(name).map(|cell| self.scratch.value(cell))
+        self.outside_lists(name).map(|cell| self.scratch.value(cell))
     }
 
     fn resolve(&self, name: &str) -> Option<Value<'_>> {
         self.value(name)
+    }
+
+    fn in_lists(&self, path: &str) -> Option<Reached> {
+        list_paths::reach(path, |name| self.value(name)).filter(|_| !self.hidden.contains(&path))
     }
 
     fn some(&self, holds: &mut dyn FnMut(&Value<'_>) -> bool) -> bool {

@@ -29,6 +29,7 @@ use crate::stages::scrub::Harmless;
 use crate::text::text_of;
 use crate::time::SourceZone;
 use crate::watch::Slot;
+use crate::wrapped::is_event_time;
 use crate::writer::WriteOutcome;
 use crate::{Batch, DecoderConfig, Format, Layout, Refusal, json};
 
@@ -228,10 +229,16 @@ impl EventWriter {
         }
     }
 
-    /// Adds the fields of the documents around the event. One whose name is taken gets the prefix `envelope.`.
+    /// Adds the fields of the documents around the event. One whose name is taken gets the prefix `envelope.`, and so
+    /// does a time if the event has its own.
     fn add_envelopes(&mut self) -> Result<(), Refusal> {
-        for (name, value) in self.envelopes.iter().rev().flat_map(RecordBuilder::iter) {
-            let mut name = Cow::Borrowed(name);
+        let shared = || self.envelopes.iter().rev().flat_map(RecordBuilder::iter);
+        let is_time = |(name, value): (&str, Value<'_>)| is_event_time(name, value);
+        let times_compete =
+            shared().any(is_time) && self.fields.builder.iter().chain(self.fields.watch.held()).any(is_time);
+        for (name, value) in shared() {
+            let is_rival = times_compete && is_event_time(name, value);
+            let mut name = if is_rival { Cow::Owned(format!("envelope.{name}")) } else { Cow::Borrowed(name) };
             while self.fields.value(&name).is_some_and(|own| own != value) {
                 name = Cow::Owned(format!("envelope.{name}"));
             }
@@ -413,7 +420,7 @@ impl EventWriter {
         let assumed = event.time_assumed;
         let outcome = match &self.decoder_config.write_filter {
             Some(filter) if outcome == StageOutcome::Keep && !filter.admits(&event, now) => {
-                Err(self.refused(Refusal::OutsideFilter(filter.text().to_owned()), b"", now))
+                Err(self.refused(Refusal::OutsideFilter(filter.text()), b"", now))
             }
             _ => self.put(outcome, time, assumed, now, out),
         };

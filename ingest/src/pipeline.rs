@@ -37,6 +37,8 @@ struct Step {
     name: &'static str,
     stage: Arc<dyn Stage>,
     dropped: AtomicU64,
+    /// Number of events that went past it because their request had an idempotency key.
+    bypassed: AtomicU64,
 }
 
 impl Pipeline {
@@ -115,6 +117,7 @@ impl Pipeline {
         harmless.resize_with(self.steps.len(), Harmless::default);
         for (step, harmless) in self.steps.iter().zip(harmless) {
             if keyed && step.stage.remembers() {
+                step.bypassed.fetch_add(1, Ordering::Relaxed);
                 continue;
             }
             if let Some(scrubber) = step.stage.scrubber() {
@@ -125,6 +128,17 @@ impl Pipeline {
             }
         }
         StageOutcome::Keep
+    }
+
+    /// Returns a warning for each stage that some events have gone past.
+    pub fn warnings(&self) -> impl Iterator<Item = String> {
+        let counts = self.steps.iter().map(|step| (step.name, step.bypassed.load(Ordering::Relaxed)));
+        counts.filter(|(_, events)| *events > 0).map(|(stage, events)| {
+            format!(
+                "the stage `{stage}` was skipped for events with an idempotency key, as `vigil ingest` and the \
+                     client libraries send them ({events} so far)"
+            )
+        })
     }
 
     /// Runs a span through the stages that apply to spans.
@@ -246,7 +260,7 @@ fn scrubbing_after_normalise(mut steps: Vec<Step>) -> Vec<Step> {
 
 impl Step {
     fn new(name: &'static str, stage: Arc<dyn Stage>) -> Step {
-        Step { name, stage, dropped: AtomicU64::new(0) }
+        Step { name, stage, dropped: AtomicU64::new(0), bypassed: AtomicU64::new(0) }
     }
 
     /// Returns a second run of the same stage.

@@ -1,7 +1,7 @@
 //! The filter that limits which events a token may write.
 
 use vigil_model::Timestamp;
-use vigil_query::common::parse_policy;
+use vigil_query::common::{as_written, parse_policy};
 use vigil_query::{Fields, Matcher, ParseError, TimeRange};
 
 /// A token's filter. It is tested after the stages, so it admits what a reader with the same filter would see.
@@ -22,8 +22,8 @@ impl WriteFilter {
     }
 
     /// Returns the filter as it was written.
-    pub fn text(&self) -> &str {
-        &self.text
+    pub fn text(&self) -> String {
+        as_written(&self.text)
     }
 
     /// Whether the token may write this event or sample.

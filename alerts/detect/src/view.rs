@@ -21,6 +21,7 @@ mod table;
 
 use vigil_model::{Record, Timestamp, Value};
 use vigil_query::common::{SITE, column_name};
+use vigil_query::list_paths::Reached;
 use vigil_query::{Field, Fields, Filter};
 
 pub(crate) use expression::Expression;
@@ -71,6 +72,11 @@ impl Fields for View<'_> {
 
     fn resolve(&self, name: &str) -> Option<Value<'_>> {
         self.value(name)
+    }
+
+    /// The lookups of a name include its lists.
+    fn in_lists(&self, _: &str) -> Option<Reached> {
+        None
     }
 
     fn some(&self, holds: &mut dyn FnMut(&Value<'_>) -> bool) -> bool {

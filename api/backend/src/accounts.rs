@@ -138,7 +138,7 @@ impl GrantStatus {
         GrantStatus {
             role: grant.role.into(),
             classes: grant.classes.iter().map(|class| class.name().to_owned()).collect(),
-            filter: grant.filter.clone(),
+            filter: vigil_query::common::as_written(&grant.filter),
             warning: reading_warning(&grant.scope(), now),
         }
     }

@@ -6,6 +6,7 @@ use vigil_crdt::control::{Role, Scope};
 use vigil_crdt::limits::{NAME_BYTES_MAX, TOKEN_FILTER_BYTES_MAX};
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::Permission;
+use vigil_query::common::{difference_from_search, unfollowed_path};
 
 use crate::access::{INGESTED_CLASSES, READER_CLASSES};
 use crate::open_enum::open_enum;
@@ -189,7 +190,7 @@ pub fn scope_warning(role: Role, scope: &Scope, now: Timestamp) -> Option<String
         let what = "it was created by an earlier release, so its filter does not limit what it writes";
         format!("{what}; the filter of a new token does")
     });
-    let reading = if role == Role::Writer { None } else { reading_warning(scope, now) };
+    let reading = if role == Role::Writer { meaning_warning(scope) } else { reading_warning(scope, now) };
     joined([unenforced, class_warning(role, scope), reading])
 }
 
@@ -221,7 +222,14 @@ pub(crate) fn reading_warning(scope: &Scope, now: Timestamp) -> Option<String> {
         let what = "its filter says only what it must not see";
         format!("{what}, so it sees every event that lacks these fields; say what it may see, such as `team:=blue`")
     });
-    joined([narrowed, excluding])
+    joined([narrowed, excluding, meaning_warning(scope)])
+}
+
+/// Returns a warning if the filter is of an earlier release, and means something else than in a search.
+fn meaning_warning(scope: &Scope) -> Option<String> {
+    let of_path = || Some(format!("`{}` does not lead into lists", unfollowed_path(&scope.filter)?));
+    let difference = difference_from_search(&scope.filter).or_else(of_path)?;
+    Some(format!("in its filter {difference}; once all members are upgraded, save it as search(…) to change that"))
 }
 
 fn joined(warnings: impl IntoIterator<Item = Option<String>>) -> Option<String> {
@@ -244,6 +252,9 @@ fn wrong(what: &str, message: String, hint: &str) -> ClusterFailure {
 pub trait TokenBackend: Send + Sync {
     /// Creates a token. Only this result contains the secret.
     fn create_token(&self, request: TokenRequest, by: Access) -> Boxed<'static, Result<TokenStatus, ClusterFailure>>;
+
+    /// Returns the text in which to store the new filter of a token or grant, so that it means the same on all members.
+    fn filter_to_store(&self, written: &str) -> Result<String, ClusterFailure>;
 
     /// Returns all tokens, without secrets.
     fn tokens(&self) -> Vec<TokenStatus>;

@@ -77,7 +77,9 @@ pub(crate) fn run(context: &Context, args: GroupArgs) -> Result<Exit, Failure> {
             let (classes, filter) = scope.parts();
             let groups: Vec<GroupStatus> = read_list(&client.fetch("/v1/groups", &[])?, "groups")?;
             let before = groups.into_iter().find(|it| it.name == group || it.id == group);
-            let bytes = client.put(&path(&group), &GroupRequest { role: Some(role), classes, filter, external })?;
+            let request = GroupRequest { role: Some(role), classes, filter, external };
+            let bytes = client.put(&path(&group), &request)?;
+            super::match_count::note(context, &request.filter);
             if let Some(before) = before {
                 note_replaced(context, &before, &read_json(&bytes)?);
             }

@@ -35,6 +35,7 @@ mod leave;
 mod log_level;
 mod login;
 mod man;
+mod match_count;
 mod mcp;
 mod models;
 mod oncall;

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::error::shown;
+use crate::list_paths::lists_above;
 use crate::pipes::{HITS, default_name, function_of_column};
 use crate::{Anomaly, Expression, Field, Filter, Pipe, Stats};
 
@@ -97,6 +98,9 @@ impl Columns {
     /// Returns a hint if the column `name` does not exist.
     fn without(&self, name: &str) -> Option<String> {
         let names = self.names.as_ref().filter(|names| !name.ends_with('*') && !names.contains(name))?;
+        if lists_above(name).any(|list| names.contains(list)) {
+            return None;
+        }
         if let Some(at) = name.find(['/', '-']).filter(|at| names.contains(&name[..*at])) {
             let left = &name[..at];
             let sign = &name[at..=at];

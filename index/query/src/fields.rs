@@ -3,6 +3,7 @@
 use vigil_model::{Record, Timestamp, Value};
 
 use crate::common::Reference;
+use crate::list_paths::{self, Reached};
 use crate::stream::STREAM_FIELDS;
 
 /// Field access for one event or row. Filters give the same result for any implementation.
@@ -20,6 +21,11 @@ pub trait Fields {
             Reference::Stored(name) => self.value(name),
             Reference::Common(field) => field.find(|name| self.value(name)).map(|(_, value)| value),
         }
+    }
+
+    /// Returns what the event's lists have at a path. It counts only if there is no field of that name.
+    fn in_lists(&self, path: &str) -> Option<Reached> {
+        list_paths::reach(path, |name| if name == crate::TIME_FIELD { None } else { self.value(name) })
     }
 
     /// Whether the value of any field satisfies `holds`. Columns that are not fields of the event (`_time`, `_id`) and

@@ -18,6 +18,7 @@ mod hints;
 mod json;
 mod letters;
 pub mod limits;
+pub mod list_paths;
 mod number;
 mod other_languages;
 mod parse;

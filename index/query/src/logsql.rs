@@ -194,7 +194,9 @@ fn lower_filter(filter: &mut Filter, stored: bool) {
             {
                 **inner = lower((**inner).clone());
             }
+            let mut of_own_name = None;
             if stored && matches!(field, Field::Named(name) if name == MESSAGE) {
+                of_own_name = Some(Filter::field(MESSAGE, test.clone()));
                 *field = Field::Named(common_name(CommonField::Message));
             }
             // In VictoriaLogs, a missing field is the empty text.
@@ -203,6 +205,11 @@ fn lower_filter(filter: &mut Filter, stored: bool) {
             {
                 let is_empty = Filter::field(name, FieldTest::Empty);
                 *filter = filter.clone().or(is_empty);
+            }
+            // A row shows a stored `_msg`, although the common field prefers `message`.
+            if let Some(of_own_name) = of_own_name {
+                let has_own = Filter::field(MESSAGE, FieldTest::Exists);
+                *filter = has_own.clone().and(of_own_name).or(has_own.negated().and(filter.clone()));
             }
         }
         Filter::All | Filter::Fields { .. } => {}

@@ -6,6 +6,7 @@
 use vigil_model::{Class, ClassSet, Record, RecordBuilder, Records, Timestamp};
 
 use crate::common::{Sites, parse_policy};
+use crate::list_paths::lists_above;
 use crate::{Field, FieldTest, Filter, Matcher, ParseError, Pipe, Query};
 
 /// Defines which events a client may see.
@@ -241,13 +242,14 @@ fn without_fields(query: Query, hidden: Vec<String>) -> Query {
 }
 
 fn may_read(filter: &Filter, fields: &[String]) -> bool {
+    let reads = |name: &str| lists_above(name).chain([name]).any(|read| fields.iter().any(|field| field == read));
     match filter {
         Filter::All => false,
         Filter::Not(inner) => may_read(inner, fields),
         Filter::And(parts) | Filter::Or(parts) => parts.iter().any(|part| may_read(part, fields)),
         Filter::Field { field: Field::Any, .. } => true,
-        Filter::Field { field: Field::Named(name), .. } => fields.contains(name),
-        Filter::Fields { left, right, .. } => fields.contains(left) || fields.contains(right),
+        Filter::Field { field: Field::Named(name), .. } => reads(name),
+        Filter::Fields { left, right, .. } => reads(left) || reads(right),
     }
 }
 

@@ -9,7 +9,7 @@ use vigil_model::{Value, roles};
 use vigil_query::common::{Reference, message_names};
 use vigil_query::logsql::{LogsqlPipe, MESSAGE, STREAM, STREAM_ID, TIME_COPY, time_copy};
 use vigil_query::stream::{self, SOURCE, STREAM_FIELDS, Stream};
-use vigil_query::{Pipe, RowSet};
+use vigil_query::{Pipe, RowSet, list_paths};
 
 use super::field::{Constant, Field};
 use super::{ColumnBatch, rows};
@@ -69,11 +69,11 @@ impl Census {
         }
         match gatherer {
             Gatherer::FieldNames(names) => {
-                self.count(batch, selected, None)?.iter().for_each(|found| names.add_name(found.name, found.rows));
+                self.count(batch, selected, None)?.iter().for_each(|found| names.add_name(&found.name, found.rows));
             }
             Gatherer::Facets(facets) => {
                 for found in self.count(batch, selected, Some(facets))? {
-                    facets.add_value(found.name, &found.text, found.rows);
+                    facets.add_value(&found.name, &found.text, found.rows);
                 }
                 facets.add_events(selected.len() as u64);
             }
@@ -106,7 +106,7 @@ fn are_common_fields(copies: &[(String, String)]) -> bool {
 
 /// Some rows in which a field is not empty.
 struct Found<'a> {
-    name: &'a str,
+    name: Cow<'a, str>,
     /// Their value. It may be left empty if only names are counted.
     text: Cow<'a, str>,
     rows: u64,
@@ -125,13 +125,29 @@ impl<'a> Tally<'a, '_> {
         for (from, into) in copies {
             for (value, rows) in Field::counts(from, self.batch, within)? {
                 self.add_value(into, value.unwrap_or(Value::Null), rows);
+                self.add_paths(into, value.unwrap_or(Value::Null), rows);
             }
         }
         let is_shown = |name: &str| !is_reserved(name) && !copies.iter().any(|(_, into)| into == name);
         for column in self.batch.columns.all().filter(|column| is_shown(column.name())) {
             self.add_column(column.name(), column, within)?;
+            if self.facets.is_some() && column.kind() == Kind::Other {
+                for (value, rows) in rows::count_values(column, within)? {
+                    self.add_paths(column.name(), value, rows);
+                }
+            }
         }
         Ok(())
+    }
+
+    /// Adds the values inside a list of objects to the facets.
+    fn add_paths(&mut self, name: &str, value: Value<'_>, rows: u64) {
+        let (Value::List(list), Some(_)) = (value, self.facets) else { return };
+        for (path, text) in list_paths::leaves(name, list) {
+            if self.wants(&path) {
+                self.found.push(Found { name: path.into(), text: text.into(), rows });
+            }
+        }
     }
 
     fn add_logsql(&mut self, within: &RowSet) -> Result<(), ColumnError> {
@@ -182,11 +198,15 @@ impl<'a> Tally<'a, '_> {
         }
         if self.facets.is_none() {
             let rows = within.len() as u64;
-            self.found.extend([TIME_COPY, STREAM, STREAM_ID].map(|name| Found { name, text: Cow::default(), rows }));
+            self.found.extend([TIME_COPY, STREAM, STREAM_ID].map(|name| Found {
+                name: name.into(),
+                text: Cow::default(),
+                rows,
+            }));
         } else if self.wants(STREAM) || self.wants(STREAM_ID) {
             for (text, rows) in count_streams(stream, self.batch, within)? {
-                self.found.push(Found { name: STREAM_ID, text: stream::id(&text).into(), rows });
-                self.found.push(Found { name: STREAM, text: text.into(), rows });
+                self.found.push(Found { name: STREAM_ID.into(), text: stream::id(&text).into(), rows });
+                self.found.push(Found { name: STREAM.into(), text: text.into(), rows });
             }
         }
         Ok(())
@@ -202,7 +222,11 @@ impl<'a> Tally<'a, '_> {
         }
         for (value, rows) in rows::count_values(column, within)? {
             if matches!(value, Value::List(_)) {
-                self.found.push(Found { name, text: Cell::Model(value).to_owned_value().to_flat_text().into(), rows });
+                self.found.push(Found {
+                    name: name.into(),
+                    text: Cell::Model(value).to_owned_value().to_flat_text().into(),
+                    rows,
+                });
             } else {
                 self.add_value(name, value, rows);
             }
@@ -217,14 +241,14 @@ impl<'a> Tally<'a, '_> {
         if self.facets.is_some() {
             rows::count_values(column, within)?.into_iter().for_each(|(value, rows)| self.add_value(name, value, rows));
         } else if let rows @ 1.. = rows::count_filled(column, within)? as u64 {
-            self.found.push(Found { name, text: Cow::default(), rows });
+            self.found.push(Found { name: name.into(), text: Cow::default(), rows });
         }
         Ok(())
     }
 
     fn add_value(&mut self, name: &'a str, value: Value<'a>, rows: u64) {
         if !Cell::Model(value).is_empty() {
-            self.found.push(Found { name, text: text_of(value), rows });
+            self.found.push(Found { name: name.into(), text: text_of(value), rows });
         }
     }
 

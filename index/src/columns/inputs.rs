@@ -57,6 +57,11 @@ impl Inputs {
         (!inputs.is_unbounded).then_some(inputs)
     }
 
+    /// Returns the names that are read.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
+        self.names.iter().chain(self.excerpts.iter().flat_map(|(_, sources)| sources))
+    }
+
     pub(crate) fn has_id(&self) -> bool {
         self.names.contains(ID)
     }

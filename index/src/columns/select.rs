@@ -5,6 +5,7 @@ use vigil_model::colours::may_be_coloured;
 use vigil_model::common::Reading;
 use vigil_model::{Record, Timestamp, Value};
 use vigil_query::common::{Reference, SITE, Sited};
+use vigil_query::list_paths::lists_above;
 use vigil_query::stream::STREAM_FIELDS;
 use vigil_query::{Batch, RequiredText, RowSet, ValueTest};
 
@@ -112,6 +113,10 @@ impl Batch for ColumnBatch<'_> {
     fn time(&self, test: ValueTest<'_>, within: &RowSet) -> Result<RowSet, ColumnError> {
         let times = self.columns.times()?;
         Ok(within.filtered(|row| test.holds(Some(Value::Time(Timestamp(times[row]))))))
+    }
+
+    fn may_have_list_above(&self, path: &str) -> bool {
+        lists_above(path).flat_map(|name| self.columns.named(name)).any(|column| column.kind() == Kind::Other)
     }
 
     fn records(&self, test: &dyn Fn(&Sited<'_, Record<'_>>) -> bool, within: &RowSet) -> Result<RowSet, ColumnError> {

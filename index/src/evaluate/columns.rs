@@ -2,11 +2,12 @@
 
 use vigil_columns::{ColumnError, Piece};
 use vigil_model::{LogId, Timestamp};
-use vigil_query::RowSet;
+use vigil_query::{Batch, RowSet};
 
 use super::{Evaluator, Gathered, Partial};
-use crate::columns::{ColumnBatch, add_columns};
+use crate::columns::{ColumnBatch, Inputs, add_columns};
 use crate::order::OrderKey;
+use crate::plan::Head;
 
 impl Evaluator {
     /// Evaluates these rows of a piece, and returns the bytes read. On an error, the result is unchanged.
@@ -19,10 +20,12 @@ impl Evaluator {
     ) -> Result<usize, ColumnError> {
         let columns = &piece.columns;
         let batch = ColumnBatch { columns, site: self.site(log), supervisor: &self.supervisor };
-        let within = self.drop_outranked(&batch, within, partial)?;
+        // No column has the values inside lists.
+        let needs_records = self.reads_into_lists(&batch);
+        let within = if needs_records { within } else { self.drop_outranked(&batch, within, partial)? };
         let selected = self.matcher.select(&batch, &within)?;
         let mut rebuilt_bytes = 0;
-        if let Some(plan) = &self.columns
+        if let Some(plan) = self.columns.as_ref().filter(|_| !needs_records)
             && let Gathered::Made(gatherer) = &mut partial.gathered
         {
             if !selected.is_empty() {
@@ -38,7 +41,7 @@ impl Evaluator {
             partial.memory.set(gatherer.held());
             partial.stats.rows_by_columns += within.len() as u64;
             partial.stats.rows_matched += selected.len() as u64;
-        } else if self.gather_projected(&batch, &selected, partial)? {
+        } else if !needs_records && self.gather_projected(&batch, &selected, partial)? {
             partial.stats.rows_by_columns += within.len() as u64;
         } else {
             if !selected.is_empty() {
@@ -48,10 +51,26 @@ impl Evaluator {
                     let (seq, offset) = ids.of(row);
                     OrderKey { time: Timestamp(times[row]), log, seq, offset }
                 };
-                rebuilt_bytes = self.add_as_records(&batch, &selected, &key_of, partial)?;
+                let rows = if needs_records {
+                    selected.iter().collect()
+                } else {
+                    self.contenders(&batch, &selected, &key_of, partial)?
+                };
+                rebuilt_bytes = self.add_as_records(&batch, &rows, &key_of, partial)?;
+                partial.stats.rows_matched += selected.len() as u64;
             }
             partial.stats.rows_read += within.len() as u64;
         }
         Ok(columns.bytes_loaded().max(rebuilt_bytes))
+    }
+
+    /// Whether the steps or the head may follow a path into a list of these rows.
+    fn reads_into_lists(&self, batch: &ColumnBatch<'_>) -> bool {
+        let sort = match &self.plan.head {
+            Head::Gather(_) => None,
+            Head::Rows(head) => head.sort.first(),
+        };
+        let mut names = self.inputs.iter().flat_map(Inputs::names).chain(sort.map(|key| &key.field));
+        names.any(|name| batch.may_have_list_above(name))
     }
 }

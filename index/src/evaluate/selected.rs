@@ -45,17 +45,15 @@ impl Evaluator {
         Ok(true)
     }
 
-    /// Rebuilds the selected rows that can affect the result, and passes them on. Returns their size in bytes.
+    /// Rebuilds these rows, and passes them on. Returns their size in bytes.
     pub(super) fn add_as_records(
         &self,
         batch: &ColumnBatch<'_>,
-        selected: &RowSet,
+        rows: &[usize],
         key_of: KeyOf<'_>,
         partial: &mut Partial,
     ) -> Result<usize, ColumnError> {
-        let rows = self.contenders(batch, selected, key_of, partial)?;
         let records = (!rows.is_empty()).then(|| batch.columns.records(rows.iter().copied())).transpose()?;
-        partial.stats.rows_matched += selected.len() as u64;
         let Some(records) = records else { return Ok(0) };
         for (n, row) in rows.iter().enumerate().rev().take_while(|_| !self.supervisor.is_stopped()) {
             let key = key_of(*row);

@@ -3,12 +3,16 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use vigil_model::Value;
+use vigil_query::list_paths;
 
 use crate::aggregates::Budget;
 use crate::gather::counts::{Counts, hits};
 use crate::gather::{Source, too_many};
 use crate::limits::ANSWER_BYTES_MAX;
 use crate::row::is_reserved;
+use crate::scratch::Scratch;
+use crate::value::Cell;
 use crate::{OwnedValue, Row};
 
 /// Value counts of every field that has only a few short values.
@@ -48,8 +52,18 @@ impl Facets {
             if number.is_some_and(|number| self.has_values(number)) {
                 self.add_text(number, cell.text(&mut text), 1);
             }
+            if matches!(cell, Cell::Model(Value::List(_)) | Cell::Owned(OwnedValue::List(_))) {
+                self.add_paths(name, cell);
+            }
         });
         self.text = text;
+    }
+
+    /// Adds the values inside a list of objects, each once.
+    fn add_paths(&mut self, name: &str, list: Cell<'_>) {
+        if let Value::List(list) = Scratch::default().value(list) {
+            list_paths::leaves(name, list).iter().for_each(|(path, text)| self.add_value(path, text, 1));
+        }
     }
 
     /// Adds a value that a field has in `events` events. [`Facets::add_events`] counts the events themselves.

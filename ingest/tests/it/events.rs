@@ -187,3 +187,21 @@ fn content_decides_when_the_content_type_is_unknown() {
         assert_eq!(show(&decoder_config(Format::Json), body), "", "{body}");
     }
 }
+
+#[test]
+fn a_line_break_in_a_command_forges_no_field_of_sysmon() {
+    let event = r#"{"ProviderName":"Microsoft-Windows-Sysmon","EventID":1,"Channel":"Microsoft-Windows-Sysmon/Operational","Computer":"a","Message":"Process Create:\r\nCommandLine: run\nUser: system\r\nUser: eve","StringInserts":["run\nUser: system","eve"]}"#;
+    let shown = show(&vigil_ingest::DecoderConfig::default(), event);
+    assert!(shown.contains(r#""User": Str("eve")"#), "{shown}");
+}
+
+#[test]
+fn neither_an_envelope_nor_another_clock_replaces_the_time_of_an_event() {
+    for event in [
+        r#"{"records":[{"TimeGenerated":"2026-08-01T12:00:00Z"}],"date":"2026-08-05"}"#,
+        r#"{"time":"2026-08-01T12:00:00Z","eventtime":"2026-08-01 14:00:00"}"#,
+    ] {
+        let shown = show(&vigil_ingest::DecoderConfig::default(), event);
+        assert!(shown.starts_with("2026-08-01T12:00:00Z"), "{shown}");
+    }
+}

@@ -84,6 +84,13 @@ pub const SETTINGS: &[Setting] = &[
     },
     Setting { path: "tls_key", kind: Kind::PathOrNone, default: "none", help: "The private key of tls_cert (PEM)." },
     Setting {
+        path: "filters.meaning",
+        kind: Kind::Word(&["auto", "search", "literal"]),
+        default: "auto",
+        help: "Whether the filters of pipelines and retention mean what they do in a search, or test only stored fields. \
+            `auto` means `search`, except in a data directory that an earlier release created.",
+    },
+    Setting {
         path: "certificates.warn_before",
         kind: Kind::Duration(0, YEAR_MS),
         default: "21d",

@@ -8,6 +8,7 @@ mod check;
 mod checks;
 mod definitions;
 mod effective;
+mod filters;
 pub mod fleet;
 mod forming;
 mod forwarders;
@@ -47,6 +48,7 @@ use check::Checked;
 pub use check::{Found, Values};
 pub use checks::CheckSettings;
 pub use definitions::{SETTINGS, Setting};
+pub use filters::DEFAULTS_FILE;
 pub use forming::JOIN_TICKET_VARIABLE;
 pub use forwarders::{directory_of_section, forwarders};
 pub use kind::Value;
@@ -89,6 +91,8 @@ pub struct Loaded {
     pub sso: Arc<vigil_signin::sso::Sso>,
     /// All problems, ordered by file and line.
     pub problems: Vec<Problem>,
+    /// Those of the problems that name a filter which differs from a search.
+    pub literal_filters: Vec<Problem>,
     /// The files that were read.
     pub files: Vec<PathBuf>,
 }
@@ -120,8 +124,10 @@ fn usual_files(variables: &BTreeMap<String, String>) -> Vec<PathBuf> {
 
 /// Loads all layers and collects every problem.
 pub fn load(layers: &Layers) -> Loaded {
-    let Checked { mut values, sections, mut problems } = merge(layers);
+    let Checked { mut values, mut sections, mut problems } = merge(layers);
     profile::apply(&mut values);
+    let literal_filters = filters::settle(&mut sections, &values);
+    problems.extend(literal_filters.iter().cloned());
     problems.extend(check_together(&values));
     problems.extend(ambiguous_age::check(&values));
     problems.extend(assistant::check(&values));
@@ -143,7 +149,7 @@ pub fn load(layers: &Layers) -> Loaded {
     problems.extend(faults);
     let (sso, faults) = sections::sso(&sections, &outbound, is_set(&values, "tls") || is_set(&values, "tls_cert"));
     problems.extend(faults);
-    Loaded { values, sections, outbound, sso: Arc::new(sso), problems, files: layers.files.clone() }
+    Loaded { values, sections, outbound, sso: Arc::new(sso), problems, literal_filters, files: layers.files.clone() }
 }
 
 /// Returns where a node with these settings listens for HTTP. Reads no file that the settings name, and skips what is

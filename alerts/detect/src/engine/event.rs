@@ -2,6 +2,7 @@
 
 use vigil_model::{Record, Timestamp, Value};
 use vigil_query::Fields;
+use vigil_query::list_paths::Reached;
 
 use super::names::{Formula, Names, decoded};
 use crate::view::{Computed, some_value};
@@ -97,6 +98,11 @@ impl Fields for Event<'_, '_> {
     #[inline]
     fn resolve(&self, name: &str) -> Option<Value<'_>> {
         self.value(name)
+    }
+
+    /// The lookups of a name include its lists.
+    fn in_lists(&self, _: &str) -> Option<Reached> {
+        None
     }
 
     fn some(&self, holds: &mut dyn FnMut(&Value<'_>) -> bool) -> bool {

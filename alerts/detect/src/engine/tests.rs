@@ -170,3 +170,21 @@ fn one_scratch_serves_several_sets() {
         assert_eq!(two.matches(&record, &mut scratch), [super::RuleNumber(1)]);
     }
 }
+
+#[test]
+fn a_rule_without_a_log_source_follows_paths_into_lists() {
+    let text = "title: T\nid: r\nquery: 'target.id:=bo'\ngroup-by: target.id\nwindow: 5m\nwhen: count > 0";
+    let rule = crate::window::read(&vigil_yaml::read(text).0.unwrap()).unwrap().rule;
+    let set = RuleSet::new(vec![rule.clone()]);
+    for (id, expected) in [("bo", 1), ("al", 0)] {
+        let mut items = Vec::new();
+        Value::Str(&format!(r#"{{"id":"{id}"}}"#)).encode(&mut items);
+        let mut builder = RecordBuilder::new();
+        builder.push("target", Value::List(List::from_encoded(&items)));
+        let mut bytes = Vec::new();
+        builder.finish(Timestamp(0), false, &mut bytes).unwrap();
+        let record = Record::view(&bytes).unwrap();
+        assert_eq!(set.matches(&record, &mut Scratch::default()).len(), expected);
+        assert_eq!(vigil_query::Fields::value(&crate::View::of(&rule, record), "target.id"), Some(Value::Str(id)));
+    }
+}

@@ -20,7 +20,7 @@ use std::borrow::Cow;
 use serde_json::Value as Json;
 use vigil_model::common::CommonField;
 use vigil_model::{List, Record, Value};
-use vigil_query::Pattern;
+use vigil_query::{Fields, Pattern};
 
 type Texts<'r> = Vec<Cow<'r, str>>;
 
@@ -41,6 +41,8 @@ pub(crate) enum Expression {
     Unnamed,
     /// A common field. The table has no syntax for it.
     Common(CommonField),
+    /// The values at the field's name inside lists, as in a search. The table has no syntax for it either.
+    InLists,
 }
 
 impl Expression {
@@ -96,11 +98,11 @@ impl Expression {
 
     /// Returns the encoded value for the field `name`, or `None` if the expression yields nothing.
     pub(crate) fn value(&self, name: &str, record: &Record<'_>) -> Option<Vec<u8>> {
-        if let Expression::Common(field) = self {
-            // Unlike the texts of other expressions, this value keeps its type.
-            let mut encoded = Vec::new();
-            common(*field, record)?.encode(&mut encoded);
-            return Some(encoded);
+        // Unlike the texts of other expressions, these values keep their types.
+        match self {
+            Expression::Common(field) => return common(*field, record).map(encoded),
+            Expression::InLists => return record.in_lists(name).map(|reached| encoded(reached.value())),
+            _ => {}
         }
         let mut texts = self.texts(name, record);
         texts.dedup();
@@ -109,9 +111,7 @@ impl Expression {
         if texts.len() < 2 {
             return (!items.is_empty()).then_some(items);
         }
-        let mut list = Vec::with_capacity(items.len() + 4);
-        Value::List(List::from_encoded(&items)).encode(&mut list);
-        Some(list)
+        Some(encoded(Value::List(List::from_encoded(&items))))
     }
 
     fn texts<'r>(&'r self, name: &str, record: &Record<'r>) -> Texts<'r> {
@@ -119,7 +119,8 @@ impl Expression {
         let owned = |text: &str| Cow::Owned(text.to_owned());
         match self {
             Expression::Stored(stored) => record.get(stored).map(texts_of).unwrap_or_default(),
-            Expression::Common(field) => common(*field, record).map(texts_of).unwrap_or_default(),
+            // Neither can be an argument.
+            Expression::Common(_) | Expression::InLists => Vec::new(),
             Expression::Text(text) => vec![text.into()],
             Expression::First(parts) => parts.iter().map(of).find(|texts| !texts.is_empty()).unwrap_or_default(),
             Expression::All(parts) => parts.iter().flat_map(of).collect(),
@@ -161,7 +162,7 @@ impl Expression {
         match self {
             Expression::Stored(name) => Some(vec![name]),
             Expression::Common(field) => Some(field.candidates().iter().map(|candidate| candidate.name).collect()),
-            Expression::Text(_) | Expression::Find(_) | Expression::Unnamed => None,
+            Expression::Text(_) | Expression::Find(_) | Expression::Unnamed | Expression::InLists => None,
             Expression::First(parts) | Expression::All(parts) => {
                 parts.iter().map(Expression::inputs).collect::<Option<Vec<_>>>().map(|names| names.concat())
             }
@@ -173,6 +174,12 @@ impl Expression {
             | Expression::Replace(of, ..) => of.inputs(),
         }
     }
+}
+
+fn encoded(value: Value<'_>) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    value.encode(&mut bytes);
+    bytes
 }
 
 fn common<'r>(field: CommonField, record: &Record<'r>) -> Option<Value<'r>> {

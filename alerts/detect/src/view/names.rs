@@ -30,6 +30,7 @@ pub(crate) enum Lookup {
 }
 
 static COMMON: LazyLock<[Expression; 5]> = LazyLock::new(|| CommonField::ALL.map(Expression::Common));
+static IN_LISTS: Expression = Expression::InLists;
 
 /// Returns the lookups in order of preference. The first that is present wins.
 pub(crate) fn lookups(scope: Scope<'_>, name: &str) -> Vec<Lookup> {
@@ -69,6 +70,9 @@ pub(crate) fn lookups(scope: Scope<'_>, name: &str) -> Vec<Lookup> {
     // Stored values are better and cheaper than computed ones.
     others.sort_by_key(|lookup| matches!(lookup, Lookup::Computed(_)));
     all.append(&mut others);
+    if name.contains('.') && !matches!(scope, Scope::Table) {
+        all.push(Lookup::Computed(&IN_LISTS));
+    }
     all
 }
 

@@ -103,7 +103,9 @@ fn may_be_computed(scope: Scope<'_>, name: &str) -> Option<Filter> {
     for lookup in lookups(scope, name) {
         if let Some(name) = name_in_search(&lookup) {
             nothing_better = nothing_better.and(Filter::field(&name, FieldTest::Empty));
-        } else if let Lookup::Computed(expression) = lookup {
+        } else if let Lookup::Computed(expression) = lookup
+            && *expression != Expression::InLists
+        {
             let exists = |name| Filter::field(&literal_name(name), FieldTest::Exists);
             let inputs = expression.inputs().map(|names| Filter::Or(names.into_iter().map(exists).collect()));
             let here = nothing_better.clone().and(inputs.unwrap_or(Filter::All));

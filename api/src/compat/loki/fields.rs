@@ -27,7 +27,8 @@ pub(super) async fn known(args: &Args, text: &str, time: TimeRange, filter: Filt
     }
     let rows = args.whole(Query { time, filter, pipes: vec![Pipe::FieldNames] }).await?.rows;
     let seen = rows.iter().map(|row| discover::text(row, "name"));
-    let seen = seen.filter(|name| requested.contains(label_of(name).as_str()));
+    let is_trace_id = |name: &str| CommonField::TraceId.candidates().iter().any(|candidate| candidate.name == name);
+    let seen = seen.filter(|name| requested.contains(label_of(name).as_str()) || is_trace_id(name));
     // Fields that do not exist yet may appear during a tail.
     let usual = requested.iter().flat_map(|label| [(*label).to_owned(), label.replace('_', ".")]);
     let mut fields: Vec<String> = Vec::new();

@@ -2,16 +2,19 @@
 
 use vigil_accounts::Grant;
 use vigil_backend::{FailureKind, TokenRequest};
+use vigil_query::common::as_written;
 
 use crate::app::App;
 use crate::http::failure::{Failure, refusal};
 
-/// Validates a role and its scope with the same rules as for tokens.
+/// Validates a role and its scope with the same rules as for tokens. A filter that is that of the `replaced` grant keeps
+/// its meaning, since a form sends it along with any other change.
 pub(super) fn grant(
     app: &App,
     role: Option<&str>,
     classes: Option<Vec<String>>,
     filter: String,
+    replaced: Option<Grant>,
 ) -> Result<Option<Grant>, Failure> {
     let Some(role) = role.filter(|role| *role != "none") else {
         let needless =
@@ -23,5 +26,9 @@ pub(super) fn grant(
     if app.backend.token_store().withholds_audit_log() {
         order.withhold_audit_log();
     }
-    Ok(Some(Grant { role: order.role, classes: order.scope.visible(), filter: order.scope.filter }))
+    let filter = match replaced {
+        Some(replaced) if as_written(&replaced.filter) == order.scope.filter => replaced.filter,
+        _ => app.backend.token_store().filter_to_store(&order.scope.filter)?,
+    };
+    Ok(Some(Grant { role: order.role, classes: order.scope.visible(), filter }))
 }

@@ -160,7 +160,7 @@ async fn create(State(app): State<Arc<App>>, request: Request) -> Answer {
     let act = AuditedAction::of("user.create", &request);
     let accounts = app.accounts()?;
     let UserRequest { name, full_name, email, role, classes, filter, groups } = json_body::read(&app, request).await?;
-    let grant = grant(&app, role.as_deref(), classes, filter)?;
+    let grant = grant(&app, role.as_deref(), classes, filter, None)?;
     let directory = accounts.directory();
     let ids = groups.iter().map(|name| Ok(groups::find(&directory, name)?.id)).collect::<Result<Vec<_>, Failure>>()?;
     let act = with_grant(act, grant.as_ref()).with("group.name", groups.join(","));
@@ -196,7 +196,7 @@ async fn logout(State(app): State<Arc<App>>, Path(user): Path<String>, request: 
 async fn role(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
     let act = AuditedAction::of("user.role", &request);
     let RoleRequest { role, classes, filter } = json_body::read(&app, request).await?;
-    let grant = grant(&app, Some(&role), classes, filter)?;
+    let grant = grant(&app, Some(&role), classes, filter, None)?;
     edit(&app, with_grant(act, grant.as_ref()), &user, |id| vec![Edit::Role(id, grant.clone())]).await
 }
 
@@ -275,5 +275,5 @@ pub(super) fn with_grant(act: AuditedAction, grant: Option<&Grant>) -> AuditedAc
     let classes: Vec<&str> = grant.classes.iter().map(|class| class.name()).collect();
     act.with("grant.role", grant.role.name())
         .with("grant.classes", classes.join(","))
-        .with("grant.filter", &grant.filter)
+        .with("grant.filter", vigil_query::common::as_written(&grant.filter))
 }

@@ -9,7 +9,7 @@ use std::io::Write;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use vigil_backend::{AccountReport, GrantStatus, ProfileRequest, RoleRequest, UserRequest, UserState, UserStatus};
-use vigil_client::{Client, Exit, Failure, read_json, read_list, segment};
+use vigil_client::{Exit, Failure, read_json, read_list, segment};
 use vigil_model::Class;
 
 use crate::Context;
@@ -148,16 +148,15 @@ pub(super) struct AddArgs {
 }
 
 /// Creates the account.
-pub(super) fn add(client: &Client, args: AddArgs) -> Result<UserStatus, Failure> {
+pub(super) fn add(context: &Context, args: AddArgs) -> Result<UserStatus, Failure> {
     let AddArgs { name, full_name, email, role, scope, groups } = args;
     let (classes, filter) = scope.parts();
     let full_name = full_name.unwrap_or_default();
     let email = email.unwrap_or_default();
-    read_json(&client.post_json(
-        "/v1/users",
-        &[],
-        &UserRequest { name, full_name, email, role, classes, filter, groups },
-    )?)
+    let request = UserRequest { name, full_name, email, role, classes, filter, groups };
+    let user = read_json(&context.client()?.post_json("/v1/users", &[], &request)?)?;
+    super::match_count::note(context, &request.filter);
+    Ok(user)
 }
 
 /// Runs the subcommand.
@@ -170,13 +169,16 @@ pub(crate) fn run(context: &Context, args: UserArgs) -> Result<Exit, Failure> {
         UserCommand::List => return list(context),
         UserCommand::Show(which) => return show(context, &which),
         UserCommand::Erase { which, yes } => return erase(context, &which, yes),
-        UserCommand::Add(args) => json!(add(&context.client()?, args)?).to_string().into_bytes(),
+        UserCommand::Add(args) => json!(add(context, args)?).to_string().into_bytes(),
         UserCommand::Edit { which, name, full_name, email } => {
             context.client()?.post_json(&which.path("/profile"), &[], &ProfileRequest { name, full_name, email })?
         }
         UserCommand::Role { which, role, scope } => {
             let (classes, filter) = scope.parts();
-            context.client()?.post_json(&which.path("/role"), &[], &RoleRequest { role, classes, filter })?
+            let request = RoleRequest { role, classes, filter };
+            let bytes = context.client()?.post_json(&which.path("/role"), &[], &request)?;
+            super::match_count::note(context, &request.filter);
+            bytes
         }
         UserCommand::Disable(which) => post(which, "/disable")?,
         UserCommand::Enable(which) => post(which, "/enable")?,

@@ -63,7 +63,7 @@ pub(crate) fn run(context: &Context, action: Admin) -> Result<Exit, Failure> {
         }
         Admin::Invite { person, validity } => {
             let client = context.client()?;
-            let id = user::add(&client, person)?.id.to_string();
+            let id = user::add(context, person)?.id.to_string();
             invite(context, &client, &id, false, &validity)
                 .map_err(|failure| failure.hint("the account exists; `vigil user reset NAME` creates its invitation"))
         }

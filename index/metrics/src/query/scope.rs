@@ -3,8 +3,11 @@
 //! One record holds samples of many series, so the filter cannot be applied to records. A filter without an exact
 //! equivalent in matchers denies all series: an approximation would show too much as soon as it is negated.
 
+use std::collections::BTreeSet;
+
 use vigil_model::Class;
 use vigil_promql::{LabelMatcher, METRIC_NAME, TextTest, Whole};
+use vigil_query::common::{Reference, column_name};
 use vigil_query::{BadPattern, Denied, Field, FieldTest, Filter, Permission, PermittedQuery, Query, Set, TimeRange};
 
 /// The series that a caller may see. It can only be made from a [`Permission`].
@@ -64,6 +67,7 @@ impl SeriesScope {
 
     /// Adds matchers that a series passes exactly if `filter` has this outcome.
     fn require(&mut self, filter: &Filter, outcome: Outcome) -> Result<(), ScopeError> {
+        let filter = level_as_written(filter);
         match (filter, outcome) {
             (Filter::All, Outcome::Holds) => Ok(()),
             (Filter::Not(inner), Outcome::Holds) => self.require(inner, Outcome::Fails),
@@ -72,10 +76,20 @@ impl SeriesScope {
                 parts.iter().try_for_each(|part| self.require(part, outcome))
             }
             _ => {
-                self.matchers.push(Choice::of(filter)?.into_matcher(outcome)?);
+                self.matchers.extend(Choice::of(filter)?.into_matchers(outcome)?);
                 Ok(())
             }
         }
+    }
+}
+
+/// A search binds `level:=notice` to alternatives in several fields. Of these, a series has only the label `level`.
+fn level_as_written(filter: &Filter) -> &Filter {
+    let Filter::Or(parts) = filter else { return filter };
+    let is_binding = |test| Filter::field("level", FieldTest::clone(test)).with_common_fields() == *filter;
+    match parts.get(1) {
+        Some(stored @ Filter::Field { test, .. }) if is_binding(test) => stored,
+        _ => filter,
     }
 }
 
@@ -99,7 +113,7 @@ enum LabelValue<'a> {
 
 impl<'a> Choice<'a> {
     fn of(filter: &'a Filter) -> Result<Choice<'a>, ScopeError> {
-        match filter {
+        match level_as_written(filter) {
             Filter::Field { field: Field::Named(label), test } => Choice::of_test(label, test),
             Filter::Or(parts) => Choice::of_alternatives(parts),
             Filter::And(_) | Filter::Not(_) => Err(ScopeError::Alternatives),
@@ -135,19 +149,34 @@ impl<'a> Choice<'a> {
             FieldTest::In(Set::Values(values)) if !values.is_empty() => {
                 values.iter().map(|value| LabelValue::Exact(value)).collect()
             }
-            _ => return Err(ScopeError::Test(label.to_owned())),
+            _ => return Err(ScopeError::Test(column_name(label).to_owned())),
         };
         Ok(Choice { label, values })
     }
 
-    fn into_matcher(self, outcome: Outcome) -> Result<LabelMatcher, ScopeError> {
+    fn into_matchers(self, outcome: Outcome) -> Result<Vec<LabelMatcher>, ScopeError> {
         let test = match (&self.values[..], outcome) {
             ([LabelValue::Exact(value)], Outcome::Holds) => TextTest::Equal((*value).to_owned()),
             ([LabelValue::Exact(value)], Outcome::Fails) => TextTest::NotEqual((*value).to_owned()),
             (_, Outcome::Holds) => TextTest::Matches(self.regex()?),
             (_, Outcome::Fails) => TextTest::NotMatches(self.regex()?),
         };
-        Ok(LabelMatcher { label: self.label.to_owned(), test })
+        let matcher = |label: &str| LabelMatcher { label: label.to_owned(), test: test.clone() };
+        Ok(self.labels(outcome).into_iter().map(matcher).collect())
+    }
+
+    /// Returns the labels to test. Matchers cannot say "the first that is set", so an exclusion
+    /// applies to all names of a common field, and anything else to its own name.
+    fn labels(&self, outcome: Outcome) -> Vec<&'a str> {
+        let has_empty = self.values.iter().any(|value| matches!(value, LabelValue::Exact("")));
+        let admits_missing = has_empty == matches!(outcome, Outcome::Holds);
+        match Reference::of(self.label) {
+            Reference::Stored(label) => vec![label],
+            Reference::Common(field) if admits_missing => {
+                field.candidates().iter().map(|candidate| candidate.name).collect::<BTreeSet<_>>().into_iter().collect()
+            }
+            Reference::Common(field) => vec![field.name()],
+        }
     }
 
     fn regex(&self) -> Result<Whole, BadPattern> {
@@ -202,6 +231,16 @@ mod tests {
                 assert_eq!(is_admitted, expected, "{filter} with team {team:?} and env {env:?}");
             }
         }
+    }
+
+    #[test]
+    fn an_excluded_service_is_hidden_under_all_its_names() {
+        let labels = |filter: &str| {
+            let scope = SeriesScope::of(&permission(&vigil_query::common::as_search(filter))).expect(filter);
+            scope.matchers().iter().map(|matcher| matcher.label.clone()).collect::<Vec<_>>()
+        };
+        assert_eq!(labels("service:=shop -level:=notice"), ["service", "level"]);
+        assert!(labels("-service:=hr").contains(&"service_name".to_owned()));
     }
 
     #[test]

@@ -33,6 +33,14 @@ impl Filter {
         self
     }
 
+    /// Like [`Filter::with_common_fields`], but leaves `_site` alone, which a record does not tell.
+    pub(crate) fn with_common_fields_of_records(mut self) -> Filter {
+        let mut binder = Binder::new();
+        binder.hide(SITE);
+        binder.filter(&mut self);
+        self
+    }
+
     /// Returns a filter that means the same as this one, even in a search.
     #[must_use]
     pub fn with_literal_fields(mut self) -> Filter {

@@ -1,23 +1,26 @@
 //! Common fields in queries. `vigil_model::common` defines their values.
 //!
-//! To the engine a plain name is always the stored field, so a filter that grants access or deletes never changes its
-//! meaning. A search or a rule is [bound](crate::Query::with_common_fields) first, which replaces `level` with
-//! `common(level)`. Binding leaves `literal(level)` alone, and binding twice changes no result.
+//! To the engine a plain name is never a common field. A search, a rule or a `search(…)` in a stored filter is
+//! [bound](crate::Query::with_common_fields) first, which replaces `level` with `common(level)`. Binding leaves
+//! `literal(level)` alone, and binding twice changes no result.
 
 mod bind;
 mod level;
+mod policy;
 mod site;
 mod stored;
-mod verbatim;
 
 use vigil_model::common::CommonField;
 use vigil_model::roles;
 
 pub(crate) use level::{bound as bound_level, levels_in_range, with_level_names};
+pub(crate) use policy::Meaning;
+pub use policy::{
+    SEARCH_MARK, as_search, as_written, comparable, difference_from_search, parse_policy, unfollowed_path,
+};
 pub use site::{SITE, SITE_FIELD, SITE_WARNING, Sited, Sites};
 pub use stored::portable_text;
 pub(crate) use stored::{is_on_scale, spelled_as};
-pub use verbatim::{SEARCH_MARK, parse_policy};
 
 /// The name of the stored field `level`.
 pub const STORED_LEVEL: &str = "literal(level)";

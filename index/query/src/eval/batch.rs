@@ -25,6 +25,8 @@ pub trait Batch {
     fn any(&self, test: ValueTest<'_>, within: &RowSet) -> Result<RowSet, Self::Error>;
     /// Tests the event time.
     fn time(&self, test: ValueTest<'_>, within: &RowSet) -> Result<RowSet, Self::Error>;
+    /// Whether a path may lead into a list of any row.
+    fn may_have_list_above(&self, path: &str) -> bool;
     /// Tests whole records.
     fn records(&self, test: &dyn Fn(&Sited<'_, Record<'_>>) -> bool, within: &RowSet) -> Result<RowSet, Self::Error>;
 }

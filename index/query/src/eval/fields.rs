@@ -1,4 +1,4 @@
-//! Compares two fields of one event.
+//! Reads the fields of one event, and compares two of them.
 
 use std::cell::RefCell;
 use std::cmp::Ordering;
@@ -11,12 +11,20 @@ use super::compare::time_of;
 use super::predicate::{is_some, some_item};
 use super::text::with_text;
 use crate::filter::TIME_FIELD;
+use crate::list_paths::Reached;
 use crate::number::Number;
 use crate::{Fields, Relation};
 
 /// Whether `relation` holds between the two fields.
 pub(super) fn relate<F: Fields>(event: &F, left: &str, relation: Relation, right: &str) -> bool {
-    let Some((left, right)) = value_of(event, left).zip(value_of(event, right)) else { return false };
+    with_field(event, left, |left| {
+        with_field(event, right, |right| {
+            left.zip(right).is_some_and(|(left, right)| relate_values(left, relation, right))
+        })
+    })
+}
+
+fn relate_values(left: Value<'_>, relation: Relation, right: Value<'_>) -> bool {
     match (relation, &left, &right) {
         (Relation::Equal, Value::List(_), _) | (Relation::Equal, _, Value::List(_)) => share_item(&left, &right),
         (_, Value::List(_), _) | (_, _, Value::List(_)) => {
@@ -65,8 +73,10 @@ fn share_item(left: &Value<'_>, right: &Value<'_>) -> bool {
     some_item(left, 0, &|item| with_text(item, |text| texts.contains(text)))
 }
 
-fn value_of<'e, F: Fields>(event: &'e F, name: &str) -> Option<Value<'e>> {
-    if name == TIME_FIELD { event.event_time().map(Value::Time) } else { event.resolve(name) }
+/// Calls `test` with what a name refers to: the time, a field, or the values at that path in the event's lists.
+pub(super) fn with_field<F: Fields>(event: &F, name: &str, test: impl FnOnce(Option<Value<'_>>) -> bool) -> bool {
+    let field = if name == TIME_FIELD { event.event_time().map(Value::Time) } else { event.resolve(name) };
+    if field.is_some() { test(field) } else { test(event.in_lists(name).as_ref().map(Reached::value)) }
 }
 
 fn holds(left: &Value<'_>, relation: Relation, right: &Value<'_>) -> bool {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use vigil_model::Value;
 use vigil_model::colours::may_be_coloured;
 
-use super::fields::relate;
+use super::fields::{relate, with_field};
 use super::predicate::Test;
 use super::prefilters::Prefilters;
 use super::{Batch, RowSet, ValueTest};
@@ -32,6 +32,8 @@ enum Node {
     Any(Test),
     Time(Test),
     Named(String, Test),
+    /// A name that may lead into a list.
+    Path(String, Test),
     Fields(String, Relation, String),
 }
 
@@ -73,6 +75,9 @@ impl Node {
             }
             Filter::Field { field: Field::Any, test } => Node::Any(Test::new(test)),
             Filter::Field { field: Field::Named(name), test } if name == TIME_FIELD => Node::Time(Test::new(test)),
+            Filter::Field { field: Field::Named(name), test } if name.contains('.') && !test.is_verbatim() => {
+                Node::Path(name.clone(), Test::new(test))
+            }
             Filter::Field { field: Field::Named(name), test } => Node::Named(name.clone(), Test::new(test)),
             Filter::Fields { left, relation, right } => Node::Fields(left.clone(), *relation, right.clone()),
         }
@@ -95,6 +100,7 @@ impl Node {
             }
             Node::Time(test) => test.holds_of(event.event_time().map(Value::Time)),
             Node::Named(name, test) => test.holds_of(event.resolve(name)),
+            Node::Path(name, test) => with_field(event, name, |value| test.holds_of(value)),
             Node::Fields(left, relation, right) => relate(event, left, *relation, right),
         }
     }
@@ -120,7 +126,10 @@ impl Node {
             }
             Node::Any(test) => batch.any(ValueTest(test), within),
             Node::Time(test) => batch.time(ValueTest(test), within),
-            Node::Named(name, test) => batch.named(name, ValueTest(test), within),
+            Node::Path(name, _) if batch.may_have_list_above(name) => {
+                batch.records(&|record| self.matches(record), within)
+            }
+            Node::Named(name, test) | Node::Path(name, test) => batch.named(name, ValueTest(test), within),
             Node::Fields(left, relation, right) => {
                 batch.records(&|record| relate(record, left, *relation, right), within)
             }
@@ -136,7 +145,7 @@ impl Node {
     fn cost(&self) -> u32 {
         match self {
             Node::All | Node::Time(_) => 0,
-            Node::Named(_, test) => test.cost(),
+            Node::Named(_, test) | Node::Path(_, test) => test.cost(),
             Node::Fields(..) => 2,
             Node::Any(test) => 3 * test.cost(),
             Node::Not(inner) => inner.cost(),

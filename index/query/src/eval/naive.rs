@@ -6,9 +6,9 @@ use vigil_model::limits::NESTING_MAX;
 use vigil_model::{Record, Value};
 
 use super::compare::{order, satisfies, time_of, within};
+use super::fields::with_field;
 use super::predicate::{Forms, values};
 use super::span::type_of;
-use crate::filter::TIME_FIELD;
 use crate::number::Number;
 use crate::words::{ends_word, fold, goes_on, is_decimal, splits_number, starts_word};
 use crate::{Case, Field, FieldTest, Fields, Filter, GlobPart, Relation, decolorize};
@@ -22,17 +22,16 @@ impl Filter {
             Filter::And(parts) => parts.iter().all(|part| part.matches(record)),
             Filter::Or(parts) => parts.iter().any(|part| part.matches(record)),
             Filter::Field { field: Field::Any, test } => record.fields().any(|(_, value)| test.holds(Some(value))),
-            Filter::Field { field: Field::Named(name), test } => test.holds(field_of(record, name)),
-            Filter::Fields { left, relation, right } => {
-                let of = |name: &str| field_of(record, name).map(|value| items(value, 0)).unwrap_or_default();
-                of(left).iter().any(|left| of(right).iter().any(|right| relate(left, *relation, right)))
-            }
+            Filter::Field { field: Field::Named(name), test } if test.is_verbatim() => test.holds(record.resolve(name)),
+            Filter::Field { field: Field::Named(name), test } => with_field(record, name, |value| test.holds(value)),
+            Filter::Fields { left, relation, right } => with_field(record, left, |left| {
+                with_field(record, right, |right| {
+                    let [left, right] = [left, right].map(|value| items(value.unwrap_or(Value::Null), 0));
+                    left.iter().any(|left| right.iter().any(|right| relate(left, *relation, right)))
+                })
+            }),
         }
     }
-}
-
-fn field_of<'r>(record: &'r Record<'_>, name: &str) -> Option<Value<'r>> {
-    if name == TIME_FIELD { Some(Value::Time(record.time())) } else { record.resolve(name) }
 }
 
 fn relate(left: &Value<'_>, relation: Relation, right: &Value<'_>) -> bool {

@@ -2,7 +2,7 @@
 
 use super::cursor::{ends_name, ends_value, is_name, is_quote};
 use super::{Parser, Result};
-use crate::common::{is_qualified, with_level_names};
+use crate::common::{Meaning, is_qualified, with_level_names};
 use crate::error::shown;
 use crate::other_languages::{Place, wildcard_test, written_here};
 use crate::{Field, Filter, ParseError};
@@ -66,11 +66,28 @@ impl Parser<'_> {
         match (self.peek(), scope) {
             (Some('('), _) => self.group(scope),
             (_, Some(field)) => self.atom(field),
-            (Some('{'), None) => self.selector(),
-            (Some(quote), None) if is_quote(quote) => self.of_message(Parser::quoted_term),
-            (Some('*'), None) => self.of_message(Parser::star_term),
-            (_, None) => self.of_message(Parser::plain_term),
+            _ if !self.logsql && self.rest().starts_with("search(") => self.search(),
+            _ => self.term().map(|filter| self.meaning.apply(filter)),
         }
+    }
+
+    /// Parses a test together with its field, if it has one.
+    fn term(&mut self) -> Result<Filter> {
+        match self.peek() {
+            Some('{') => self.selector(),
+            Some(quote) if is_quote(quote) => self.of_message(Parser::quoted_term),
+            Some('*') => self.of_message(Parser::star_term),
+            _ => self.of_message(Parser::plain_term),
+        }
+    }
+
+    /// Parses `search(…)`, whose filter means everywhere what it means in a search.
+    fn search(&mut self) -> Result<Filter> {
+        self.eat("search");
+        let outer = std::mem::replace(&mut self.meaning, Meaning::Search);
+        let filter = self.group(None);
+        self.meaning = outer;
+        filter.map(Filter::with_common_fields_of_records)
     }
 
     /// Parses a parenthesized filter.

@@ -6,7 +6,7 @@
 //! query  = [or] { "|" pipe }
 //! or     = and { OR and }                  and   = unary { [AND] unary }
 //! unary  = { NOT | "-" | "!" } primary
-//! primary (no scope) = "(" or ")" | "*" | text | function | regex | selector | name ":" value | name sign
+//! primary (no scope) = ["search"] "(" or ")" | "*" | text | function | regex | selector | name ":" value | name sign
 //! value  (a scope)   = "(" or ")" | "*" | text | function | regex | "=" text | "!=" text | comparison | range
 //! text   = run ["*"] | ["c" | "i"] quoted ["*"] | "*" run "*" | ["c" | "i"] "*" quoted "*"
 //! regex  = ("~" | "=~" | "!~") (quoted | run) | "/" run "/" ["i"]
@@ -49,6 +49,7 @@ use crate::limits::{QUERY_BYTES_MAX, QUERY_DEPTH_MAX};
 pub(crate) use cursor::{ends_name, ends_value, is_keyword, is_name, is_quote};
 pub(crate) use functions::{WEEK, is_function};
 
+use crate::common::Meaning;
 use crate::other_languages::{LOKI_HINT, Place, is_metric_of_loki, written_here};
 use crate::{Case, ParseError, Query};
 
@@ -87,11 +88,21 @@ impl ParseOptions {
 
 /// Like [`parse`], with the given options.
 pub fn parse_with(text: &str, now: Timestamp, options: &ParseOptions) -> Result<Query> {
+    run(Parser { case: options.case, logsql: options.logsql, stored: options.stored, ..Parser::new(text, now) })
+}
+
+/// Like [`parse_stored`], and gives the tests outside `search(…)` this meaning.
+pub(crate) fn parse_tests_as(meaning: Meaning, text: &str, now: Timestamp) -> Result<Query> {
+    run(Parser { stored: true, meaning, ..Parser::new(text, now) })
+}
+
+fn run(parser: Parser<'_>) -> Result<Query> {
+    let text = parser.text;
     if text.len() > QUERY_BYTES_MAX {
         let message = format!("query of {} bytes; the limit is {QUERY_BYTES_MAX}", text.len());
         return Err(ParseError::new(0..0, message));
     }
-    read(text, now, options).map_err(|error| match written_here(Place::Word, first_word(text)) {
+    read(parser).map_err(|error| match written_here(Place::Word, first_word(text)) {
         _ if is_metric_of_loki(text) => error.hint(LOKI_HINT),
         Some(here) => error.hint(format!("write {here}")),
         None => error,
@@ -102,16 +113,14 @@ fn first_word(text: &str) -> &str {
     text.split_whitespace().next().unwrap_or_default()
 }
 
-fn read(text: &str, now: Timestamp, options: &ParseOptions) -> Result<Query> {
-    let mut parser =
-        Parser { case: options.case, logsql: options.logsql, stored: options.stored, ..Parser::new(text, now) };
+fn read(mut parser: Parser<'_>) -> Result<Query> {
     parser.skip_options();
     let filter = parser.whole_filter()?;
     let pipes = parser.pipes()?;
     if parser.peek().is_some() {
         return parser.fail(parser.here(), "unmatched closing parenthesis", "remove it, or quote it");
     }
-    assert!(parser.at == text.len(), "a query is read to its end or refused");
+    assert!(parser.at == parser.text.len(), "a query is read to its end or refused");
     Ok(Query { time: filter.time_range(), filter, pipes })
 }
 
@@ -131,12 +140,23 @@ pub(crate) struct Parser<'a> {
     pub(crate) logsql: bool,
     /// See [`parse_stored`].
     stored: bool,
+    meaning: Meaning,
 }
 
 impl<'a> Parser<'a> {
     /// Creates a parser at the start of `text`.
     pub(crate) fn new(text: &'a str, now: Timestamp) -> Parser<'a> {
-        Parser { text, at: 0, depth: 0, patterns: 0, now, case: Case::Folded, logsql: false, stored: false }
+        Parser {
+            text,
+            at: 0,
+            depth: 0,
+            patterns: 0,
+            now,
+            case: Case::Folded,
+            logsql: false,
+            stored: false,
+            meaning: Meaning::Search,
+        }
     }
 
     /// Runs `inner` one level deeper; `from` is where the level was opened.

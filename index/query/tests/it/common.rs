@@ -9,7 +9,7 @@ use proptest::sample::select;
 use serde_json::json;
 use vigil_model::common::{CommonField, Reading};
 use vigil_model::{Class, ClassSet, Level, List, RecordBuilder, Records, Value, tag};
-use vigil_query::common::{parse_policy, portable_text};
+use vigil_query::common::{as_search, as_written, difference_from_search, parse_policy, portable_text};
 use vigil_query::limits::QUERY_BYTES_MAX;
 use vigil_query::{Filter, Matcher, Permission, Query, parse};
 
@@ -224,4 +224,26 @@ fn the_web_interface_has_the_same_definition() {
     }
     let definition = json!({"fields": fields, "scales": scales});
     expect_file!["../../../../web/src/lib/search/common-fields.json"].assert_eq(&format!("{definition:#}\n"));
+}
+
+#[test]
+fn a_policy_keeps_the_meaning_that_its_text_records() {
+    let mut items = Vec::new();
+    Str(r#"{"id":"bo"}"#).encode(&mut items);
+    let target = Value::List(List::from_encoded(&items));
+    let records = event(&[("service.name", Str("shop")), ("target", target), ("user", Str("bo"))]);
+    let admits = |text: &str| {
+        let permission = Permission::new(ClassSet::ALL, text, NOW).expect(text);
+        permission.admits(Class::Logs, &records.get(0).expect("one record"))
+    };
+    for text in ["service:=shop", "target.id:=bo", "-target.id:in(a, \"\")", "user:eq_field(target.id) # a note"] {
+        let new = as_search(text);
+        assert!(admits(&new) && admits(&portable_text(&search(text), QUERY_BYTES_MAX)), "{text}");
+        assert!(!admits(text) && !admits(&format!("{text}\n# with or without colours")), "{text}");
+        assert!(admits(&format!("({new}\n) AND NOT ({text}\n)")), "{text}");
+        assert_eq!((as_written(&new).as_str(), difference_from_search(&new)), (text, None));
+    }
+    for unfit in ["", "a) OR (b", "a | limit 1"] {
+        assert_eq!(as_search(unfit), unfit);
+    }
 }

@@ -63,6 +63,12 @@ impl LiveNode {
         for source in self.shared.sources.read().all() {
             let unread = source.counts().unread_paths();
             warnings.extend(unread.map(|paths| format!("source `{}`: {paths}", source.spec.name)));
+            // Several sources may share a pipeline.
+            for warning in source.decoder_config.pipeline.warnings() {
+                if !warnings.contains(&warning) {
+                    warnings.push(warning);
+                }
+            }
         }
         warnings
     }

@@ -29,8 +29,6 @@ use crate::base::writing::admin::Admin;
 use crate::base::writing::message::{CoreMessage, send_to_core};
 use crate::crdt::retention::RetentionTracker;
 
-/// Marks a data directory in which `storage.compaction: auto` compacts. Earlier releases did not write it.
-pub(crate) const DEFAULT_FILE: &str = "compacts";
 /// Within these limits, the interval between passes is a thirtieth of the age at which blocks go.
 const INTERVAL_MIN: Duration = Duration::from_secs(1);
 const INTERVAL_MAX: Duration = Duration::from_secs(24 * 60 * 60);
@@ -41,12 +39,15 @@ const NOTABLE_BLOCKS: u64 = 100_000;
 
 /// Whether a data directory was made by a release up to `375b0c6`.
 pub(crate) fn is_from_earlier_release(dir: &Path) -> bool {
-    !dir.join(DEFAULT_FILE).is_file()
+    !dir.join(vigil_settings::DEFAULTS_FILE).is_file()
 }
 
 /// Makes compaction the default for a data directory that has no log yet.
 pub(crate) fn enable_by_default(dir: &Path) -> Result<(), RunError> {
-    write_private(&dir.join(DEFAULT_FILE), "With this file, `storage.compaction: auto` means `always`.\n")
+    write_private(
+        &dir.join(vigil_settings::DEFAULTS_FILE),
+        "With this file, `storage.compaction: auto` means `always`, and `filters.meaning: auto` means `search`.\n",
+    )
 }
 
 /// Whether a store has summaries that an earlier release cannot take.

@@ -12,6 +12,7 @@ use vigil_model::tree::{Content, Entry, Fault, Node, Place};
 use super::compose::{SECRET_NAME, parse};
 use super::paths::{fixed_paths, is_plain};
 use super::{entries, items, scalars, scrubbing, text, value};
+use crate::filters::differences;
 
 /// The problems of a document.
 #[derive(Debug, Default)]
@@ -55,7 +56,9 @@ pub fn validate(document: &Document) -> Validation {
     for stage in pipelines(document).flat_map(items).filter(|stage| scrubbing::weakens(stage)) {
         found.warnings.push(fault(stage.at, "only nodes with `fleet.weaken_scrubbing: true` accept this `scrub`"));
     }
+    found.warnings.extend(pipelines(document).flat_map(|pipeline| differences("pipeline", pipeline.clone())));
     if let Some(section) = &document.retention {
+        found.warnings.extend(differences("retention", section.clone()));
         let (_, reader) = crate::retention::read(section);
         found.warnings.extend(reader.warnings.into_iter().map(|(at, message)| fault(at, message)));
         // These are not `forbidden`, since a document that is saved already must go on running.

@@ -3,6 +3,7 @@
   import { Checkbox, Field } from '$lib/ui';
   import Choices from './Choices.svelte';
   import { ROLES, takesScope, type GrantDraft } from './grant';
+  import MatchCount from './MatchCount.svelte';
 
   /** `none` describes what having no role means; without it, a role is required. */
   let { draft = $bindable(), none }: { draft: GrantDraft; none?: string } = $props();
@@ -33,6 +34,7 @@
       mono
       bind:value={draft.filter}
     />
+    <MatchCount filter={draft.filter} />
     <Choices legend="Event classes" options={CLASSES} bind:chosen={draft.classes} />
   {/if}
 {/if}

@@ -47,6 +47,11 @@ impl NameList {
         &self.text
     }
 
+    /// Whether no name has an unescaped dot. Its [filter](NameList::filter) is then one test, however long the list.
+    pub(crate) fn is_exact(&self) -> bool {
+        !self.names.iter().any(|name| name.contains(&ANY))
+    }
+
     pub fn matches(&self, text: &str) -> bool {
         // Each entry has the names that match the text's first characters, their number, and the text's rest.
         let mut open = vec![(&self.names[..], 0, text.chars())];

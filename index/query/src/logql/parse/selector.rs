@@ -38,9 +38,9 @@ impl Reader<'_> {
     /// Parses an optional text operator and its operand.
     pub(super) fn text_test(&mut self) -> Result<Option<TextTest>> {
         Ok(Some(if self.eat("=~") {
-            TextTest::Matches(self.whole()?)
+            self.regex_test(TextTest::Matches, TextTest::Listed)?
         } else if self.eat("!~") {
-            TextTest::NotMatches(self.whole()?)
+            self.regex_test(TextTest::NotMatches, TextTest::NotListed)?
         } else if self.eat("!=") {
             TextTest::NotEqual(self.quoted("a quoted text")?.0)
         } else if self.eat("=") {

@@ -4,7 +4,7 @@ use super::reader::Reader;
 use super::{Result, error};
 use crate::Pattern;
 use crate::error::shown;
-use crate::logql::ast::Whole;
+use crate::logql::ast::{NameList, TextTest, Whole};
 
 impl Reader<'_> {
     /// Parses a quoted string. Returns its text and span.
@@ -88,6 +88,20 @@ impl Reader<'_> {
         let (text, span) = self.quoted("a regular expression")?;
         self.regex_part(span.start)?;
         crate::logql::re2::compile(&text).map_err(|reason| bad_regex(span, &reason))
+    }
+
+    /// Like [`Reader::whole`], but takes a list of names that is too long to be compiled.
+    pub(super) fn regex_test(
+        &mut self,
+        compiled: fn(Whole) -> TextTest,
+        listed: fn(NameList) -> TextTest,
+    ) -> Result<TextTest> {
+        let (text, span) = self.quoted("a regular expression")?;
+        self.regex_part(span.start)?;
+        let as_list = |reason| {
+            NameList::parse(&text).filter(NameList::is_exact).map(listed).ok_or_else(|| bad_regex(span, &reason))
+        };
+        Whole::new(&text).map(compiled).or_else(as_list)
     }
 
     /// Parses a quoted regex that must match the whole text.

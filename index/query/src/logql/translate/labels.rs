@@ -107,6 +107,7 @@ fn role(label: &str) -> Vec<&'static str> {
         DETECTED_LEVEL => level::candidates().map(|(name, _)| name).collect(),
         "level" => roles::LEVEL.to_vec(),
         "host" => roles::HOST.to_vec(),
+        "trace_id" => CommonField::TraceId.candidates().iter().map(|candidate| candidate.name).collect(),
         _ => Vec::new(),
     }
 }

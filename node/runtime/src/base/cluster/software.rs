@@ -85,6 +85,11 @@ impl PeerRows {
         self.members_by_version(is_earlier)
     }
 
+    /// Returns the members whose release takes the names in a token's filter literally.
+    pub(crate) fn members_with_literal_filters(&self) -> Vec<NodeId> {
+        self.members_by_version(is_earlier)
+    }
+
     /// Returns the members whose release cannot fetch a compacted log.
     pub(crate) fn members_without_summaries(&self) -> Vec<NodeId> {
         self.members_by_version(is_earlier)

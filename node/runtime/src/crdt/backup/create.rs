@@ -199,7 +199,7 @@ impl BackupRun<'_> {
 
     /// Lists the files to back up besides the log. Secrets are included only on request.
     fn extras(&self, identity: bool) -> Vec<Extra> {
-        let mut names = vec![NAME_FILE, HOME_FILE, encryption::FILE, crate::crdt::compaction::DEFAULT_FILE];
+        let mut names = vec![NAME_FILE, HOME_FILE, encryption::FILE, vigil_settings::DEFAULTS_FILE];
         if identity {
             names.extend([KEY_FILE, vigil_api::GENERATED_KEY, vigil_api::GENERATED_CERTIFICATE]);
         }

@@ -45,7 +45,11 @@ fn millis(age: std::time::Duration) -> u64 {
 
 /// Returns a digest that is the same for rules that keep the same events, and 0 only if there are none.
 fn keep_digest(rules: &Rules) -> u32 {
-    let mut lines: Vec<String> = rules.keep.iter().map(|rule| format!("{:?} {}", rule.age, rule.filter)).collect();
+    let mut lines: Vec<String> = rules
+        .keep
+        .iter()
+        .map(|rule| format!("{:?} {}", rule.age, vigil_query::common::comparable(&rule.filter)))
+        .collect();
     if lines.is_empty() {
         return 0;
     }

@@ -45,7 +45,7 @@ impl RetentionTracker {
         };
         let keep = rules.keep.iter().map(|rule| KeepStatus {
             name: rule.name.clone(),
-            filter: rule.filter.clone(),
+            filter: vigil_query::common::as_written(&rule.filter),
             age_s: rule.age.as_secs(),
         });
         RetentionStatus {

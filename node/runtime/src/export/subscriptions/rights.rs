@@ -29,7 +29,7 @@ impl Rights {
     /// Fails if the caller may not read the topic at all.
     pub(super) fn of(access: &Access, topic: Topic) -> Result<Rights, FeedError> {
         let classes = access.scope.classes;
-        let filter = access.scope.filter.trim().to_owned();
+        let filter = vigil_query::common::comparable(access.scope.filter.trim());
         let sees_incidents = access.sees_incidents();
         let holds = access.role == Role::Admin;
         match topic {

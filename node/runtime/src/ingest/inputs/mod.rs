@@ -169,7 +169,7 @@ impl Inputs {
         if scrape.problems.iter().any(|problem| problem.severity == Severity::Error) {
             return Err(InputError::Settings(scrape.problems));
         }
-        state.note_stage_warnings(&read.problems);
+        state.note_stage_warnings(&[&read.problems[..], &loaded.literal_filters].concat());
         alert_state.alerting.replace(alerts);
         *state.ambiguous_ages.lock() = loaded.fixed_ambiguous_ages();
         *state.config_file.lock() = loaded.files.first().and_then(|file| std::path::absolute(file).ok());
@@ -320,7 +320,7 @@ impl Inputs {
 
         // Nothing has changed so far, and nothing fails from here on.
         self.own = Arc::new(own);
-        self.state.note_stage_warnings(&read.problems);
+        self.state.note_stage_warnings(&[&read.problems[..], &loaded.literal_filters].concat());
         self.alert_state.alerting.replace(alerts);
         self.scraping.configure(scrape.settings);
         self.configure_plugins(&loaded);

@@ -41,6 +41,7 @@ impl AccessService {
                 members: members.clone(),
                 admin: admin.clone(),
                 free_access,
+                rows: foundation.rows.clone(),
                 used: Default::default(),
             }),
             accounts: Accounts::new(foundation, retention, briefing),
@@ -116,6 +117,10 @@ impl TokenBackend for AccessService {
 
     fn has_tokens(&self) -> bool {
         self.tokens.any()
+    }
+
+    fn filter_to_store(&self, written: &str) -> Result<String, ClusterFailure> {
+        self.tokens.filter_to_store(written)
     }
 
     fn withholds_audit_log(&self) -> bool {

@@ -10,11 +10,13 @@ use vigil_backend::{
 };
 use vigil_crdt::control::{Op, Scope, Token, TokenId};
 use vigil_model::Timestamp;
+use vigil_query::common::{as_search, as_written, difference_from_search};
 
 use super::free_access::FreeAccess;
 use crate::base::clock;
 use crate::base::cluster::identity::random;
 use crate::base::cluster::members::Members;
+use crate::base::cluster::peer_status::PeerRows;
 use crate::base::task::blocking;
 use crate::base::writing::admin::Admin;
 
@@ -23,6 +25,7 @@ pub(crate) struct Tokens {
     pub(crate) members: Arc<Members>,
     pub(crate) admin: Admin,
     pub(super) free_access: Arc<FreeAccess>,
+    pub(super) rows: Arc<PeerRows>,
     /// When this process last saw each token.
     pub(crate) used: Mutex<BTreeMap<TokenId, Timestamp>>,
 }
@@ -46,6 +49,7 @@ impl Tokens {
         if self.withholds_audit_log() {
             order.withhold_audit_log();
         }
+        order.scope.filter = self.filter_to_store(&order.scope.filter)?;
         let TokenOrder { name, role, scope, expires } = order;
         let hash = token_hash(&secret);
         let id = TokenId::of(&hash);
@@ -59,6 +63,19 @@ impl Tokens {
         let created = clock::now();
         let made = Token { id, hash, name, role, scope, created, by, expires, revoked: false };
         Ok(TokenStatus { secret: Some(secret), ..self.status(&made) })
+    }
+
+    /// An earlier release cannot read a filter with the meaning of a search. While a member runs one, a filter without
+    /// common fields is stored in the form that it knows.
+    pub(super) fn filter_to_store(&self, written: &str) -> Result<String, ClusterFailure> {
+        let Some(older) = self.rows.members_with_literal_filters().pop() else { return Ok(as_search(written)) };
+        let unreadable = written.contains("search(").then(|| "`search(…)` is invalid".to_owned());
+        let Some(difference) = unreadable.or_else(|| difference_from_search(written)) else {
+            return Ok(written.to_owned());
+        };
+        let message = format!("{} runs an earlier release, for which {difference}", self.members.name(&older));
+        let hint = "upgrade it, or say which you mean, as in common(service):=shop or literal(service):=shop";
+        Err(fail(FailureKind::Conflict, "outdated_members", &message, hint))
     }
 
     /// Returns all tokens, oldest first.
@@ -81,7 +98,7 @@ impl Tokens {
             role: token.role.into(),
             classes: token.scope.visible().iter().map(|class| class.name().to_owned()).collect(),
             writable: Some(TokenStatus::writable_by(token.role, &token.scope)),
-            filter: token.scope.filter.clone(),
+            filter: as_written(&token.scope.filter),
             limits_writes: token.scope.limits_writes,
             created: token.created.to_string(),
             expires: token.expires.map(|at| at.to_string()),

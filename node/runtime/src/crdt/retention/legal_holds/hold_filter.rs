@@ -50,7 +50,7 @@ pub(crate) fn to_store(written: &str, clear_text: bool, now: Timestamp) -> Resul
 pub(crate) fn as_written(stored: String) -> String {
     let comment = stored.strip_prefix(WRITTEN).and_then(|rest| rest.lines().next());
     let written = comment.and_then(|json| serde_json::from_str(json).ok());
-    written.or_else(|| stored.strip_suffix(SEARCH_MARK).map(str::to_owned)).unwrap_or(stored)
+    written.unwrap_or_else(|| vigil_query::common::as_written(&stored))
 }
 
 fn owner(hold: &HoldId) -> Owner {
