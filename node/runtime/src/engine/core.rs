@@ -28,7 +28,7 @@ use super::hasher::{HashJob, Job};
 use super::in_flight::{InFlight, Place, Waiter, Waiting, Workers};
 use super::store_probe::StoreProbe;
 use super::submit_change;
-use super::writer::{WriteJob, WriterMessage, Written};
+use super::writer::{UnreportedLogs, WriteJob, WriterMessage, Written};
 use crate::alerts::fork_alerts::ForkAlerts;
 use crate::base::clock;
 use crate::base::clock::Instant;
@@ -71,6 +71,7 @@ pub(crate) struct Core {
     numbers: BTreeMap<LogId, LogNumber>,
     /// Inputs produced while performing effects, to be handled next.
     follow_ups: Vec<Input>,
+    unreported: UnreportedLogs,
     store_probe: StoreProbe,
     stopped: bool,
     /// Erasure requests already sent for hiding, with their event counts at that time.
@@ -120,6 +121,7 @@ impl Core {
             published: 0,
             numbers: BTreeMap::new(),
             follow_ups: Vec::new(),
+            unreported: UnreportedLogs::default(),
             store_probe: StoreProbe::default(),
             stopped: false,
         }
@@ -238,7 +240,8 @@ impl Core {
                 return None;
             }
             CoreMessage::Retire { why, log, class, seqs, .. } => Input::Retire { why, log, class, seqs },
-            CoreMessage::Retired { retired } => {
+            CoreMessage::Retired { log, retired } => {
+                self.request_missing(log);
                 // Some index partitions may be empty now.
                 self.shared.log_changed.raise();
                 Input::Retired { retired }
@@ -478,6 +481,16 @@ impl Core {
             .writer
             .try_send(message)
             .expect("the machine bounds the blocks in flight below the channel's capacity");
+    }
+
+    /// Reports of deletions and of writes come from two threads, in any order. The state machine may thus be left with a
+    /// missing range in which no block has a body, and would pull it for ever.
+    fn request_missing(&self, log: LogId) {
+        let mut logs = self.unreported.lock();
+        if logs.is_empty() {
+            self.write(WriterMessage::ReportMissing(self.unreported.clone()));
+        }
+        logs.insert(log);
     }
 
     fn refuse(&mut self, submission: SubmissionId, refusal: Refusal) {

@@ -109,7 +109,7 @@ impl Space {
             }
             SpaceJob::Retire { why, log, class, seqs } => {
                 let seqs = self.without_unexported(why, &log, class, seqs);
-                CoreMessage::Retired { retired: self.retire(why, &log, class, &seqs).map(Box::new) }
+                CoreMessage::Retired { log, retired: self.retire(why, &log, class, &seqs).map(Box::new) }
             }
             SpaceJob::Reopen(bodies) => self.reopen(&bodies),
         }

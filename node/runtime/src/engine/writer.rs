@@ -38,6 +38,9 @@ pub(crate) enum Written {
     Bodies { log: LogId, seq: u64 },
 }
 
+/// Logs whose missing ranges the writer has yet to report. They share one message, since its queue is bounded.
+pub(crate) type UnreportedLogs = Arc<parking_lot::Mutex<BTreeSet<LogId>>>;
+
 /// A message to the writer.
 pub(crate) enum WriterMessage {
     /// Write this block.
@@ -48,6 +51,8 @@ pub(crate) enum WriterMessage {
     Expire(Timestamp),
     /// Report a log whose bodies were reopened. Only this thread can do so in order with the missing ranges.
     ReportReopened(LogId),
+    /// Report the missing ranges of logs in which bodies were deleted.
+    ReportMissing(UnreportedLogs),
     /// The node is stopping: fsync immediately instead of at intervals.
     SyncNow,
 }
@@ -58,7 +63,7 @@ pub(crate) struct Writer {
     pub(crate) key: SigningKey,
     pub(crate) core: Sender<CoreMessage>,
     pub(crate) shared: Arc<Shared>,
-    /// Logs that were backfilled since their missing ranges were last reported to the state machine.
+    /// Logs that were backfilled or thinned out since their missing ranges were last reported to the state machine.
     pub(crate) backfilled: RefCell<BTreeSet<LogId>>,
     /// The interval between fsyncs; `None` means before every acknowledgement.
     pub(crate) interval: Cell<Option<Duration>>,
@@ -121,6 +126,14 @@ impl Writer {
                 self.sync(unsynced);
                 let head = self.store.log_head(&log).filter(|_| unsynced.is_none());
                 self.send(CoreMessage::Reopened { head: head.map(Box::new) });
+                failed
+            }
+            WriterMessage::ReportMissing(logs) => {
+                self.backfilled.borrow_mut().append(&mut logs.lock());
+                // Otherwise the next sync does, so that no body counts as held before it is durable.
+                if unsynced.is_none() {
+                    self.report_missing();
+                }
                 failed
             }
             WriterMessage::SyncNow => {
@@ -196,11 +209,15 @@ impl Writer {
 
     /// Reports the ranges that backfilled logs still lack, then that `ticket` is durable.
     fn persisted(&self, ticket: Ticket) {
+        self.report_missing();
+        self.send(CoreMessage::Persisted { ticket });
+    }
+
+    fn report_missing(&self) {
         let backfilled = std::mem::take(&mut *self.backfilled.borrow_mut());
         for head in backfilled.iter().filter_map(|log| self.store.log_head(log)) {
             self.send(CoreMessage::Missing { log: head.log, missing: Box::new(head.missing) });
         }
-        self.send(CoreMessage::Persisted { ticket });
     }
 
     fn send(&self, message: CoreMessage) {

@@ -66,7 +66,7 @@ pub(crate) enum CoreMessage {
     /// See [`Input::Retire`]. It is ignored if the bodies were chosen under other legal `holds` than the current ones.
     Retire { why: RetireWhy, log: LogId, class: Class, seqs: Ranges, holds: Option<Holds> },
     /// See [`Input::Retired`].
-    Retired { retired: Option<Box<Retired>> },
+    Retired { log: LogId, retired: Option<Box<Retired>> },
     /// See [`Input::Compacted`].
     Compacted(std::collections::BTreeMap<LogId, Ranges>),
     /// See [`Input::HandOver`].
