@@ -148,6 +148,15 @@ pub fn decode_query(bytes: &[u8]) -> Result<(PermittedQuery, &[u8]), WireError> 
     Ok((permitted.with_sites(Arc::new(sites)), rest))
 }
 
+impl Resolved {
+    /// Returns a query for the events of the same range that a holder of release `375b0c6` misreads.
+    pub fn unfollowed_events(&self) -> Option<Resolved> {
+        let query = self.permitted().query();
+        let probe = Query { time: query.time, filter: query.unfollowed_events()?, pipes: Vec::new() };
+        Some(Resolved::elsewhere(self.permitted().nested(probe)))
+    }
+}
+
 impl Question {
     /// Decodes the output of [`Execution::question`].
     pub fn decode(bytes: &[u8]) -> Result<Question, WireError> {

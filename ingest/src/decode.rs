@@ -7,6 +7,7 @@ use crate::assumptions::Guesses;
 use crate::detect::{Decision, Detector};
 use crate::event::{EventWriter, Explain};
 use crate::formats::adaptive::Adaptive;
+use crate::formats::table::whole_rows;
 use crate::formats::{self, Framing, Sink};
 use crate::recode::{Recoder, Utf16};
 use crate::split::without_leading_nuls;
@@ -78,7 +79,14 @@ impl Decoder {
         let mut decoder =
             Decoder::new(DecoderConfig { counts: None, pipeline: Pipeline::none(), ..decoder_config.clone() });
         let mut discarded = Batch::new(Class::Logs);
-        decoder.feed(formats::table::whole_rows(head), now, &mut discarded);
+        match Utf16::of(head) {
+            Some(utf16) => {
+                // Byte order marks set the encoding, and produce no text.
+                decoder.feed(&utf16.bytes(0xfeff).repeat(2), now, &mut discarded);
+                decoder.take_text(whole_rows(utf16.decode(head).as_bytes()), now, &mut discarded);
+            }
+            None => decoder.feed(whole_rows(head), now, &mut discarded),
+        }
         decoder.settle(now, &mut discarded);
         decoder.idle(now, &mut discarded);
         (decoder.format() == Format::Csv && decoder.follow(decoder_config)).then_some(decoder)

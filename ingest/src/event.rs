@@ -28,6 +28,7 @@ use crate::stage::{Event, StageOutcome};
 use crate::stages::scrub::Harmless;
 use crate::text::text_of;
 use crate::time::SourceZone;
+use crate::traces::is_trace;
 use crate::watch::Slot;
 use crate::wrapped::is_event_time;
 use crate::writer::WriteOutcome;
@@ -92,6 +93,8 @@ pub(crate) struct EventWriter {
     pub(crate) guesses: Guesses,
     /// Set when a line does not have the detected format.
     pub(crate) mismatched: bool,
+    /// The time of the last event that had one, and when that was written.
+    previous: Option<(Timestamp, Timestamp)>,
 }
 
 /// A callback that sees an event after parsing and after each stage.
@@ -114,6 +117,7 @@ pub enum Shown<'a> {
 impl EventWriter {
     pub(crate) fn new(decoder_config: DecoderConfig) -> EventWriter {
         let mut fields = Fields::default();
+        fields.duplicates = Some(Vec::new());
         let watch = &mut fields.watch;
         let times = match &decoder_config.time_field {
             Some(name) => vec![watch.add(name)],
@@ -149,6 +153,7 @@ impl EventWriter {
             number: 0,
             guesses: Guesses::default(),
             mismatched: false,
+            previous: None,
         }
     }
 
@@ -271,6 +276,13 @@ impl EventWriter {
         }
         let parsed = parsed.map(|()| (draft.time, draft.skipped));
         self.parser = Some(parser);
+        let has_no_header = match parsed {
+            Ok((time, _)) => time.is_none() && matches!(self.decoder_config.format, Format::Log | Format::Syslog),
+            Err(_) => true,
+        };
+        if has_no_header && is_trace(text) {
+            return self.stack_trace(text, problem, now, out);
+        }
         match parsed {
             Ok((_, true)) => Ok(WriteOutcome::Dropped),
             Ok((time, false)) => {
@@ -398,14 +410,23 @@ impl EventWriter {
     }
 
     fn finish(&mut self, time: Option<Timestamp>, now: Timestamp, out: &mut Batch) -> Result<WriteOutcome, Refusal> {
+        let Some(time) = time else { return self.finish_at(self.decoder_config.reference_time(now), true, now, out) };
+        let time = self.zone.settle(time, now);
+        self.previous = Some((time, now));
+        self.finish_at(time, false, now, out)
+    }
+
+    fn finish_at(
+        &mut self,
+        time: Timestamp,
+        time_assumed: bool,
+        now: Timestamp,
+        out: &mut Batch,
+    ) -> Result<WriteOutcome, Refusal> {
         self.label();
         self.fields.put_held();
         self.fields.builder.settle();
-        let time_assumed = time.is_none();
-        let time = match time {
-            Some(time) => self.zone.settle(time, now),
-            None => self.decoder_config.reference_time(now),
-        };
+        let originals = json::duplicates::Originals::of(&self.fields);
         let mut event = Event { fields: &mut self.fields.builder, time, time_assumed, now };
         let outcome = match &mut self.explain {
             None if out.class() == Class::Traces => self.decoder_config.pipeline.run_span(&mut event),
@@ -422,7 +443,12 @@ impl EventWriter {
             Some(filter) if outcome == StageOutcome::Keep && !filter.admits(&event, now) => {
                 Err(self.refused(Refusal::OutsideFilter(filter.text()), b"", now))
             }
-            _ => self.put(outcome, time, assumed, now, out),
+            _ => {
+                if let Some(originals) = originals {
+                    originals.follow_stages(&mut self.fields);
+                }
+                self.put(outcome, time, assumed, now, out)
+            }
         };
         self.fields.release_memory();
         outcome

@@ -27,6 +27,8 @@ pub(crate) struct Fields {
     pub(crate) left_out: u64,
     /// Outlives the event, because the next one usually has the same labels.
     pub(crate) stream_names: StreamNames,
+    /// Each repeated key, with the name that an earlier value of it has got. `None` if only the last value is wanted.
+    pub(crate) duplicates: Option<Vec<(String, String)>>,
     /// Spare buffers for lists and for the JSON text of objects in lists.
     spare: Vec<Vec<u8>>,
 }
@@ -40,6 +42,7 @@ impl Fields {
         self.refusal = None;
         self.huge_number = false;
         self.left_out = 0;
+        self.duplicates.iter_mut().for_each(Vec::clear);
     }
 
     /// Releases the memory of a large event after it was written, since the next may not come soon.

@@ -3,11 +3,12 @@
 //! Order is preserved and nothing is dropped: a line beyond a limit starts a new event. Empty lines inside an event are
 //! restored from gaps in the line numbers.
 
+use crate::formats::logfmt;
 use crate::limits::JOINED_BYTES_MAX;
 use crate::multiline::{Multiline, Rule};
 use crate::partial_input::empty;
 use crate::text::plain;
-use crate::traces::Traces;
+use crate::traces::{Traces, is_unrelated};
 
 /// Collects the lines of one event: at most [`JOINED_BYTES_MAX`] bytes, or a single longer line.
 pub(crate) struct Joiner {
@@ -94,7 +95,16 @@ impl Joiner {
     fn goes_on(&mut self, number: u64, line: &[u8]) -> bool {
         let fits = self.lines < self.multiline.lines
             && self.text.len().saturating_add(self.gap(number)).saturating_add(line.len()) <= JOINED_BYTES_MAX;
-        self.lines > 0 && fits && self.matches(line)
+        self.lines > 0 && fits && self.matches(line) && !self.stands_alone(line)
+    }
+
+    /// Whether the line begins an event although it lacks the format's header. A user's own pattern is not overruled.
+    fn stands_alone(&self, line: &[u8]) -> bool {
+        if matches!(self.multiline.rule, Rule::Start(_) | Rule::Continue(_)) {
+            return false;
+        }
+        let line = plain(line);
+        is_unrelated(&line, &self.text) || logfmt::is_event(&line)
     }
 
     fn matches(&mut self, line: &[u8]) -> bool {

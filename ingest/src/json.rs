@@ -1,5 +1,6 @@
 //! Parses a JSON object directly into fields, without building a tree.
 
+pub(crate) mod duplicates;
 mod quick;
 
 use std::borrow::Cow;
@@ -16,9 +17,12 @@ use crate::{Refusal, numbers, surrogates};
 
 /// Parses one event into `fields`, which must be empty.
 pub(crate) fn read(text: &str, fields: &mut Fields) -> Result<(), Refusal> {
+    let first = fields.builder.len();
+    fields.watch.replaced.clear();
     let mut json = serde_json::Deserializer::from_str(text);
     let read = json.deserialize_map(Event { fields: &mut *fields }).and_then(|()| json.end());
-    read.map_err(|error| fields.refusal.take().unwrap_or_else(|| not_json(&error)))
+    read.map_err(|error| fields.refusal.take().unwrap_or_else(|| not_json(&error)))?;
+    duplicates::keep(fields, first)
 }
 
 /// Returns the fields of a JSON object, flattened as in an event.
@@ -41,7 +45,6 @@ pub(crate) fn read_exact(text: &str, fields: &mut Fields) -> Result<(), Refusal>
 }
 
 /// Like [`read`], for JSON that may need to be [`repaired`]. It is then parsed twice, with `again` called in between.
-/// For a duplicate name the last value wins.
 pub(crate) fn read_repaired(text: &str, fields: &mut Fields, again: fn(&mut Fields)) -> Result<(), Refusal> {
     fields.huge_number = false;
     let prefix = fields.path.len();

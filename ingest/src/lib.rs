@@ -6,7 +6,7 @@
 //!
 //! How events are normalized:
 //!
-//! - Nested objects become dotted names; for a duplicate name the last value wins. An empty object becomes the text
+//! - Nested objects become dotted names; other values of a name become `NAME_2`. An empty object becomes the text
 //!   `{}`. A list stays a list; an object inside it becomes compact JSON text.
 //! - Integers beyond `i64`, and numbers beyond a double, are stored as text, digit for digit; other numbers are
 //!   doubles. `NaN`, `Infinity` and `-Infinity` become text, too.

@@ -110,7 +110,7 @@ pub const BULK_ITEMS_MAX: usize = 100_000;
 /// Bytes of one message of the forward protocol, as sent and again after decompression.
 pub const FORWARD_MESSAGE_BYTES_MAX: usize = WHOLE_BODY_BYTES_MAX;
 /// Nesting depth of a MessagePack value, allowing for an event in a list in a message.
-pub const MSGPACK_DEPTH_MAX: usize = NESTING_MAX + 8;
+pub const MSGPACK_DEPTH_MAX: usize = 8 * NESTING_MAX;
 /// Seconds that a partial container line waits for its next part before it becomes an event.
 pub const PART_SECONDS: u64 = 10;
 /// Bytes of one request's events that are buffered until the last one is read: HEC, Loki push.

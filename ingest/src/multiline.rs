@@ -29,7 +29,7 @@ pub enum Rule {
     Indent,
     /// It does not match this pattern, which marks the start of an event.
     Start(Regex),
-    /// Like [`Rule::Start`], but a heading line with this prefix may precede the matching line.
+    /// Like [`Rule::Start`], for a built-in format. A heading line with this prefix, if any, may precede the matching line.
     Headed(&'static str, Regex),
     /// It matches this pattern.
     Continue(Regex),
@@ -57,7 +57,6 @@ impl Multiline {
             }
             Format::Defined(format) => Some(match (format.begins().cloned(), format.definition().heading) {
                 (None, _) => Rule::Indent,
-                (Some(begins), "") => Rule::Start(begins),
                 (Some(begins), heading) => Rule::Headed(heading, begins),
             }),
             _ => None,

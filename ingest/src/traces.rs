@@ -8,7 +8,41 @@
 //! - Go: `goroutine 1 [running]:` and the calls below it, with or without a preceding `panic:`;
 //! - Rust: the message after `panicked at`, `stack backtrace:`; Node: the bracket that closes an indented block.
 //!
-//! A trace without a message of its own is joined to the preceding line, because the two cases cannot be distinguished.
+//! A trace is an event of its own if a runtime printed it for a crash, or if the line before it is routine.
+
+use crate::Severity;
+use crate::formats::log::level_among_first_words;
+
+/// How runtimes begin the report of an exception that nothing has caught.
+const CRASHES: [&str; 5] =
+    ["Exception in thread ", "Unhandled exception. ", "Unhandled Exception: ", "panic: ", "fatal error: "];
+/// Parts of words with which a message of any level introduces a trace.
+const TROUBLE: [&str; 12] =
+    ["err", "exception", "fail", "trace", "stack", "unable", "not", "n't", "retry", "caught", "ignor", "timeout"];
+
+/// Returns whether a text begins like a stack trace.
+pub(crate) fn is_trace(text: &str) -> bool {
+    let line = text.lines().next().unwrap_or_default();
+    is_crash(line) || is_traceback(line) || names_exception(line)
+}
+
+/// Returns whether `line` begins a stack trace that has nothing to do with the `event` before it.
+pub(crate) fn is_unrelated(line: &str, event: &[u8]) -> bool {
+    if is_crash(line) {
+        return !event.trim_ascii_end().ends_with(b":");
+    }
+    if !is_trace(line) || event.contains(&b'\n') {
+        return false;
+    }
+    let message = crate::text::plain(event);
+    let is_routine = matches!(level_among_first_words(&message), Some(Severity::Info));
+    let message = message.trim_end().to_ascii_lowercase();
+    is_routine && !message.ends_with(':') && !TROUBLE.iter().any(|word| message.contains(word))
+}
+
+fn is_crash(line: &str) -> bool {
+    CRASHES.iter().any(|start| line.starts_with(start)) || is_rust_panic(line)
+}
 
 /// State after the event's lines so far.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! Buffers selected fields until the whole event is parsed, because time, message and source may appear anywhere in it.
 
-use vigil_model::{Reader, Value, bytes};
+use vigil_model::{Reader, RecordBuilder, Value, bytes};
 
 use crate::partial_input::empty;
 
@@ -10,6 +10,8 @@ pub(crate) struct Watch {
     names: Vec<String>,
     /// Encoded values; empty if none was seen.
     held: Vec<Vec<u8>>,
+    /// The values that later ones have replaced.
+    pub(crate) replaced: RecordBuilder,
     /// The [`signature`] of each name, which rules out most others.
     signatures: [u32; 32],
 }
@@ -42,6 +44,11 @@ impl Watch {
 
     /// Stores the value, replacing the previous one.
     pub(crate) fn hold(&mut self, slot: Slot, value: Value<'_>) {
+        if !self.held[slot].is_empty()
+            && let Some(earlier) = Value::decode(&mut Reader(&self.held[slot]))
+        {
+            self.replaced.push(&self.names[slot], earlier);
+        }
         self.held[slot].clear();
         value.encode(&mut self.held[slot]);
     }
@@ -80,6 +87,9 @@ impl Watch {
     /// Clears all values.
     pub(crate) fn clear(&mut self) {
         self.held.iter_mut().for_each(empty);
+        if !self.replaced.is_empty() {
+            self.replaced = RecordBuilder::new();
+        }
     }
 }
 

@@ -97,6 +97,14 @@ pub(crate) fn may_wrap(document: &[u8]) -> bool {
         || FRONT.contains(&first)
         || is_list(value)
         || ENVELOPE.contains(&first) && list_start(document).is_some()
+        || has_records(document)
+}
+
+/// Whether a document has a list whose name leaves no doubt, whatever precedes it.
+fn has_records(document: &[u8]) -> bool {
+    let start = memchr::memchr(b'[', document).and_then(|_| list_start(document));
+    let name = start.and_then(|start| document[..start].rsplit(|byte| *byte == b'"').nth(1));
+    matches!(name, Some(b"Records" | b"logEvents" | b"logRecords"))
 }
 
 fn first_member(document: &[u8]) -> Option<(&str, &[u8])> {

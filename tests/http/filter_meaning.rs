@@ -1,15 +1,10 @@
-//! Tests that a filter selects the same events wherever it is used, and that an upgrade changes none.
+//! Tests that an upgrade changes no filter, and that whoever writes one learns what it does.
 
 use serde_json::{Value, json};
 use vigil_tests::{Client, Cluster, Release, Site, releases_are_available};
 
-use crate::inputs::Node;
-
-/// Each uses something that only searches once understood.
-const TESTS: [&str; 5] = ["service:=hr", "level:>=warn", "target.id:=bo", "note:=red", "target.id:\"\""];
-
 /// Returns all combinations of the ways in which senders write these fields.
-fn events() -> String {
+pub(crate) fn events() -> String {
     let choices = [
         [r#""service":"hr""#, r#""service.name":"hr""#, r#""app":"shop""#],
         [r#""level":50"#, r#""severity":"WARNING""#, r#""level":"info""#],
@@ -21,36 +16,6 @@ fn events() -> String {
         format!("{{\"n\":{n},{}}}\n", members.join(","))
     };
     (0..81).map(event).collect()
-}
-
-#[test]
-fn searches_tokens_and_pipelines_agree() {
-    let mut filters = TESTS.map(str::to_owned).to_vec();
-    for pair in TESTS.windows(2) {
-        filters.extend([pair.join(" -"), pair.join(" OR ")]);
-    }
-    let mut sources = json!({"all": {"input": "ingest"}, "written": {"input": "ingest"}});
-    for (n, filter) in filters.iter().enumerate() {
-        sources[format!("keep{n}")] = json!({"input": "ingest", "pipeline": [{"keep": filter}]});
-        sources[format!("drop{n}")] = json!({"input": "ingest", "pipeline": [{"drop": format!("NOT ({filter})")}]});
-    }
-    let node = Node::start(&json!({"sources": sources}).to_string());
-    let admin = node.first_admin();
-    let send =
-        |secret: &str, source: &str| node.post(secret, &format!("/v1/ingest?format=ndjson&source={source}"), &events());
-    let found = |secret: &str, query: &str| node.rows(secret, "logs", &format!("{query} | sort by (n) | fields n"));
-    send(&admin, "all");
-    for (n, filter) in filters.iter().enumerate() {
-        let searched = found(&admin, &format!("source:=all ({filter})"));
-        assert!((1..81).contains(&searched.len()), "{filter}");
-        for source in [format!("keep{n}"), format!("drop{n}")] {
-            send(&admin, &source);
-            assert_eq!(found(&admin, &format!("source:={source}")), searched, "{source}: {filter}");
-        }
-        let token = node.token(&admin, &json!({"name": format!("t{n}"), "role": "operator", "filter": filter}));
-        assert_eq!(found(&token, "source:=all"), searched, "{filter}");
-        assert_eq!(send(&token, "written").json()["accepted"], searched.len(), "{filter}");
-    }
 }
 
 fn become_admin(site: &mut Site) {
@@ -147,4 +112,74 @@ fn other_query_languages_test_the_fields_that_they_show() {
     assert!(finds("/loki/api/v1/query_range", r#"{service_name="shop"} | trace_id="abc""#));
     let hosts: Vec<String> = (0..2_000).map(|number| format!(r"web-{number}\\.example\\.com")).collect();
     assert!(finds("/loki/api/v1/query_range", &format!("{{host=~\"{}\"}}", hosts.join("|"))));
+}
+
+#[test]
+fn whatever_saves_a_filter_says_how_many_events_it_matches() {
+    let cluster = Cluster::start(1);
+    let site = &cluster.sites[0];
+    site.client().ingest(&events());
+    let place = tempfile::tempdir().unwrap();
+    let pipeline = "pipeline: [keep: 'search(service:=hr)']\n";
+    std::fs::write(place.path().join("own.yaml"), pipeline).unwrap();
+    for command in [
+        "config check own.yaml",
+        "fleet set all own.yaml",
+        "privacy hold place case --where service:=hr --reason test",
+        "subscribe hr service:=hr | fields n --limit 0",
+    ] {
+        let mut vigil = std::process::Command::new(vigil_tests::vigil_bin());
+        vigil.current_dir(&place).args(["--url", &site.node().url]).args(command.split(' '));
+        let notes = String::from_utf8(vigil.output().unwrap().stderr).unwrap();
+        assert!(notes.contains("matches 54 of 81 log events"), "{command}: {notes}");
+    }
+}
+
+#[test]
+fn logql_shows_errors_and_clashing_labels_of_any_event() {
+    let cluster = Cluster::start(1);
+    let client = cluster.sites[0].client();
+    for message in ["plain", r#"{"broken"#, r#"{"user":"inner"}"#] {
+        client.ingest(&json!({"app": "shop", "user": "outer", "message": message}).to_string());
+    }
+    for (stage, found) in [
+        (r#"__error__!="""#, [false, true, false]),
+        (r#"__error__="""#, [true, false, true]),
+        (r#"user="outer" | user_extracted="inner""#, [false, false, true]),
+    ] {
+        let query = format!("{{app=\"shop\"}} | json | {stage}");
+        let answer = client.get("/loki/api/v1/query_range", &[("query", &query)]).unwrap().text;
+        assert_eq!(["plain", "broken", "inner"].map(|word| answer.contains(word)), found, "{query}: {answer}");
+    }
+}
+
+#[test]
+fn victorialogs_lists_computed_fields_and_names_the_pipes_that_it_ignores() {
+    let cluster = Cluster::start(1);
+    let client = cluster.sites[0].client();
+    client.ingest(r#"{"message":"took 7 ms"}"#);
+    let values = |query| client.get("/select/logsql/field_values", &[("query", query), ("field", "ms")]).unwrap();
+    let computed = values("* | sort by (_time) | extract 'took <ms> '");
+    assert_eq!((&computed.json()["values"][0]["value"], computed.header("x-vigil-complete")), (&json!("7"), None));
+    assert!(values("* | limit 5").header("x-vigil-partial-reason").unwrap().contains("from `limit` on"));
+}
+
+#[test]
+fn events_with_equal_times_keep_their_order_across_restarts() {
+    let mut cluster = Cluster::start(1);
+    let site = &mut cluster.sites[0];
+    for n in 0..6 {
+        site.client().ingest(&json!({"time": "2026-08-01T12:00:00Z", "n": n}).to_string());
+        site.stop();
+        site.start();
+    }
+    assert_eq!(site.client().rows("* | fields n"), [5, 4, 3, 2, 1, 0].map(|n| json!({"n": n})));
+}
+
+#[test]
+fn a_repeated_key_does_not_escape_a_stage() {
+    let cluster = Cluster::with_settings(&[("a", "pipeline: [remove: [email]]")]);
+    let client = cluster.sites[0].client();
+    client.ingest(r#"{"email":"first","email":"second","user":"al","user":"bo"}"#);
+    assert_eq!((client.count("first OR second"), client.count("al bo")), (0, 1));
 }

@@ -6,7 +6,7 @@ use vigil_crdt::control::{Role, Scope};
 use vigil_crdt::limits::{NAME_BYTES_MAX, TOKEN_FILTER_BYTES_MAX};
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::Permission;
-use vigil_query::common::{difference_from_search, unfollowed_path};
+use vigil_query::common::possible_difference;
 
 use crate::access::{INGESTED_CLASSES, READER_CLASSES};
 use crate::open_enum::open_enum;
@@ -227,8 +227,7 @@ pub(crate) fn reading_warning(scope: &Scope, now: Timestamp) -> Option<String> {
 
 /// Returns a warning if the filter is of an earlier release, and means something else than in a search.
 fn meaning_warning(scope: &Scope) -> Option<String> {
-    let of_path = || Some(format!("`{}` does not lead into lists", unfollowed_path(&scope.filter)?));
-    let difference = difference_from_search(&scope.filter).or_else(of_path)?;
+    let difference = possible_difference(&scope.filter)?;
     Some(format!("in its filter {difference}; once all members are upgraded, save it as search(…) to change that"))
 }
 
@@ -255,6 +254,9 @@ pub trait TokenBackend: Send + Sync {
 
     /// Returns the text in which to store the new filter of a token or grant, so that it means the same on all members.
     fn filter_to_store(&self, written: &str) -> Result<String, ClusterFailure>;
+
+    /// Returns the name of a member whose release gives filters their earlier meaning.
+    fn member_with_literal_filters(&self) -> Option<String>;
 
     /// Returns all tokens, without secrets.
     fn tokens(&self) -> Vec<TokenStatus>;

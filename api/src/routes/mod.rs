@@ -22,6 +22,7 @@ pub(crate) mod leaked_secrets;
 pub(crate) mod local_accounts;
 pub(crate) mod logging;
 pub(crate) mod membership;
+mod misread_paths;
 pub(crate) mod models;
 pub(crate) mod paging;
 pub(crate) mod peers;

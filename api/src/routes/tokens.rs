@@ -97,7 +97,7 @@ async fn create(State(app): State<Arc<App>>, request: Request) -> Result<Respons
     let wanted: TokenRequest = json_body::read(&app, request).await?;
     let act = act.with("token.name", &wanted.name).with("token.role", wanted.role.as_str());
     let act = act.with("token.filter", &wanted.filter);
-    let made = match check(&app, &wanted) {
+    let made = match super::misread_paths::check(&app, &wanted.filter).await.and_then(|()| check(&app, &wanted)) {
         Ok(()) => app.backend.token_store().create_token(wanted, by).await.map_err(Failure::Cluster),
         Err(failure) => Err(failure),
     };

@@ -73,7 +73,7 @@ bytes_id!(
     ClusterId, 32
 );
 bytes_id!(
-    /// One run of a node's process: 16 random bytes.
+    /// One run of a node's process. Readers must not rely on the structure of its bytes.
     Epoch, 16
 );
 bytes_id!(

@@ -69,16 +69,15 @@ enum ConfigCommand {
 /// Runs the subcommand.
 pub(crate) fn run(context: &Context, args: ConfigArgs) -> Result<Exit, Failure> {
     match args.action {
-        ConfigCommand::Check { file, deny_warnings, flag } => {
-            check(&context.style, file.or(flag.config), deny_warnings)
-        }
+        ConfigCommand::Check { file, deny_warnings, flag } => check(context, file.or(flag.config), deny_warnings),
         ConfigCommand::Show { origin, flag } => show(&context.style, flag.config, origin),
         ConfigCommand::Init => init(),
         ConfigCommand::Reload { pid, data_dir, flag } => reload(&context.style, pid, data_dir, flag.config),
     }
 }
 
-fn check(style: &OutputStyle, file: Option<PathBuf>, deny_warnings: bool) -> Result<Exit, Failure> {
+fn check(context: &Context, file: Option<PathBuf>, deny_warnings: bool) -> Result<Exit, Failure> {
+    let style = &context.style;
     let loaded = load(&Layers::of_process(file, Vec::new()));
     let bad = loaded.has_errors() || (deny_warnings && !loaded.problems.is_empty());
     let mut out = stdout();
@@ -89,6 +88,7 @@ fn check(style: &OutputStyle, file: Option<PathBuf>, deny_warnings: bool) -> Res
         loaded.problems.iter().try_for_each(|problem| writeln!(out, "{}", drawn(problem, style)))?;
     }
     out.flush()?;
+    super::match_count::note_each(context, &loaded.search_filters());
     style.note(&outcome(&loaded));
     Ok(if bad { Exit::Config } else { Exit::Ok })
 }

@@ -79,7 +79,7 @@ pub(crate) fn run(context: &Context, args: GroupArgs) -> Result<Exit, Failure> {
             let before = groups.into_iter().find(|it| it.name == group || it.id == group);
             let request = GroupRequest { role: Some(role), classes, filter, external };
             let bytes = client.put(&path(&group), &request)?;
-            super::match_count::note(context, &request.filter);
+            super::match_count::note(context, &request.filter, request.classes.as_deref());
             if let Some(before) = before {
                 note_replaced(context, &before, &read_json(&bytes)?);
             }

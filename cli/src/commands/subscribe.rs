@@ -82,7 +82,10 @@ pub(crate) fn run(context: &Context, args: SubscribeArgs) -> Result<Exit, Failur
     let path = format!("/v1/subscriptions/{}", segment(&args.name));
     let query = Some(args.query.join(" ")).filter(|query| !query.trim().is_empty());
     let SubscribeArgs { class, from_start, set_aside_after, .. } = args;
-    client.put(&path, &SubscriptionRequest { query, class, from_start, set_aside_after })?;
+    let request = SubscriptionRequest { query, class, from_start, set_aside_after };
+    client.put(&path, &request)?;
+    let classes = request.class.as_ref().map(std::slice::from_ref);
+    super::match_count::note(context, request.query.as_deref().unwrap_or_default(), classes);
     watch_problems(context.client()?, path.clone(), context.style);
     let mut subscriber = Subscriber { client, style: context.style, path, events_left: args.limit, exit: Exit::Ok };
     while !subscriber.is_done() {

@@ -131,7 +131,7 @@ fn create(context: &Context, client: &Client, args: CreateArgs) -> Result<Exit, 
     writeln!(out, "{secret}")?;
     out.flush()?;
     context.style.note(&advice(&request, token.expires.as_deref()));
-    super::match_count::note(context, &token.filter);
+    super::match_count::note(context, &token.filter, request.classes.as_deref());
     if let Some(warning) = token.warning {
         context.style.note(&format!("{} {warning}", context.style.paint_error(Paint::Yellow, "warning:")));
     }

@@ -8,11 +8,13 @@
 //! `unpack_json` or `unpack_logfmt` is checked against the newest 200 events. If events were found, the check of level
 //! spellings reads at most 128 KiB.
 
+mod accents;
 #[cfg(test)]
 mod tests;
 mod values;
 mod wording;
 
+use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use crate::common::levels_in_range;
@@ -23,7 +25,7 @@ use crate::parse::{is_name, parse};
 use crate::pipes::{Name, is_pipe};
 use crate::{
     Bound, Case, Comparison, Expression, Field, FieldTest, Filter, IpRange, MathFunction, Number, Pipe, Query, Set,
-    columns, period,
+    columns, list_paths, period,
 };
 
 /// Lucene's pseudo-field for testing whether a field exists.
@@ -67,6 +69,26 @@ impl Query {
             hints.extend(of_times(parts).or_else(|| of_missing_bar(parts)));
         }
         hints
+    }
+
+    /// Returns, for each path that is aggregated, a filter for the events that have several values there, and the hint
+    /// to give if there are any.
+    pub fn list_probes(&self) -> Vec<(Filter, String)> {
+        let first = self.pipes.iter().find(|pipe| !matches!(pipe, Pipe::Where(_)));
+        let aggregation =
+            first.filter(|pipe| matches!(pipe, Pipe::Stats(_) | Pipe::Top(_) | Pipe::Uniq(_) | Pipe::FieldValues(_)));
+        let names: BTreeSet<String> = aggregation.into_iter().flat_map(Pipe::reads).collect();
+        let probe = |path: String| {
+            let has_several = list_paths::may_have(&path)?.and(list_paths::is_list(&path));
+            let unroll = format!("| unroll by ({})", Name(&path));
+            Some((
+                has_several,
+                format!(
+                    "some events have several `{path}`, which count as one list; for each value, first write {unroll}"
+                ),
+            ))
+        };
+        names.into_iter().filter_map(probe).collect()
     }
 
     /// Returns the first filter and that of each `where`.

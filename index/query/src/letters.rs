@@ -107,12 +107,12 @@ fn folded(text: &str, sigma: char) -> String {
 }
 
 /// Normalizes to Unicode NFC, which composes letters and their marks.
-fn composed(text: &str) -> String {
+pub(crate) fn composed(text: &str) -> String {
     ComposingNormalizerBorrowed::new_nfc().normalize(text).into_owned()
 }
 
 /// Normalizes to Unicode NFD, which makes each mark a separate character.
-fn decomposed(text: &str) -> String {
+pub(crate) fn decomposed(text: &str) -> String {
     DecomposingNormalizerBorrowed::new_nfd().normalize(text).into_owned()
 }
 

@@ -9,6 +9,9 @@ use serde_json::Value as Json;
 use vigil_model::limits::{FIELD_NAME_BYTES_MAX, NESTING_MAX};
 use vigil_model::{List, Value};
 
+use crate::common::Reference;
+use crate::{Case, Field, FieldTest, Filter, Pipe, Query};
+
 /// The values at a path, of which there is at least one.
 #[derive(Debug)]
 pub struct Reached(Vec<u8>);
@@ -33,6 +36,45 @@ pub fn lists_above(path: &str) -> impl Iterator<Item = &str> {
 /// Returns the last key of a name that is a path. The text of every object that has the path contains it.
 pub fn last_key(name: &str) -> Option<&str> {
     name.rsplit_once('.').map(|(_, key)| key).filter(|key| !key.is_empty())
+}
+
+pub(crate) fn is_list(name: &str) -> Filter {
+    Filter::field(name, FieldTest::ValueType("list".to_owned()))
+}
+
+/// Returns a filter for the events with a list that may have this path. All releases read it alike.
+pub fn may_have(path: &str) -> Option<Filter> {
+    let has_key = FieldTest::Substring(format!("{}\":", last_key(path)?), Case::Exact);
+    lists_above(path).map(|list| is_list(list).and(Filter::field(list, has_key.clone()))).reduce(Filter::or)
+}
+
+impl Query {
+    /// Returns the names that it would follow into lists.
+    pub fn paths(&self) -> BTreeSet<String> {
+        fn add(filter: &Filter, names: &mut Vec<String>) {
+            match filter {
+                Filter::Not(inner) => add(inner, names),
+                Filter::And(parts) | Filter::Or(parts) => parts.iter().for_each(|part| add(part, names)),
+                Filter::Field { field: Field::Named(name), test } if !test.is_verbatim() => names.push(name.clone()),
+                Filter::Fields { left, right, .. } => names.extend([left.clone(), right.clone()]),
+                Filter::All | Filter::Field { .. } => {}
+            }
+        }
+        let mut names: Vec<String> = self.pipes.iter().flat_map(Pipe::reads).collect();
+        add(&self.filter, &mut names);
+        let as_path = |name: &String| match Reference::of(name) {
+            Reference::Stored(name) => last_key(name).map(|_| name.to_owned()),
+            Reference::Common(_) => None,
+        };
+        names.iter().filter_map(as_path).collect()
+    }
+
+    /// Returns a filter with which a release up to `375b0c6` finds the events that it may misread, because it follows
+    /// none of these paths.
+    pub fn unfollowed_events(&self) -> Option<Filter> {
+        let unfollowed = |path: &String| Some(may_have(path)?.and(Filter::field(path, FieldTest::Exists).negated()));
+        self.paths().iter().filter_map(unfollowed).reduce(Filter::or)
+    }
 }
 
 /// Returns what the lists of an event have at a path. `field` returns a stored field.

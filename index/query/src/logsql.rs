@@ -78,7 +78,7 @@ const ROW_FIELDS: [&str; 3] = [MESSAGE, STREAM, STREAM_ID];
 
 /// Converts a query parsed as LogsQL into the query that the engine runs.
 pub fn lower(mut query: Query) -> Query {
-    let (of_row, of_event) = and_parts(query.filter).into_iter().partition::<Vec<_>, _>(reads_stream);
+    let (of_row, of_event) = query.filter.into_and_parts().into_iter().partition::<Vec<_>, _>(reads_stream);
     query.filter = of_event.into_iter().fold(Filter::All, Filter::and);
     let first = of_row.into_iter().reduce(Filter::and).map(Pipe::Where);
     let mut pipes: Vec<Pipe> = first.into_iter().chain(query.pipes).flat_map(expanded).collect();
@@ -101,10 +101,6 @@ pub fn lower(mut query: Query) -> Query {
         }
     }
     Query { pipes, ..query }
-}
-
-fn and_parts(filter: Filter) -> Vec<Filter> {
-    if let Filter::And(parts) = filter { parts } else { vec![filter] }
 }
 
 /// Whether a filter reads a column that no stored event has.

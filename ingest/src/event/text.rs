@@ -1,5 +1,7 @@
 //! Stores an event as plain text if it does not match its format or is too long.
 
+use std::time::Duration;
+
 use vigil_model::{Timestamp, Value};
 
 use super::{EventWriter, MESSAGE, PARSE_ERROR};
@@ -9,7 +11,10 @@ use crate::limits::{LINE_BYTES_MAX, SAMPLE_BYTES_MAX};
 use crate::partial_input::{Overlong, whole_characters};
 use crate::text::text_of;
 use crate::writer::WriteOutcome;
-use crate::{Batch, Format, Refusal};
+use crate::{Batch, Format, Refusal, Severity};
+
+/// Longer than a multiline event waits for its continuation.
+const TOGETHER_WITHIN: Duration = Duration::from_secs(5);
 
 impl EventWriter {
     /// Handles a line or element that is too long to parse by storing its start as plain text.
@@ -33,6 +38,27 @@ impl EventWriter {
     pub(crate) fn plain(&mut self, line: &[u8], now: Timestamp, out: &mut Batch) -> Result<WriteOutcome, Refusal> {
         let (text, why) = text_of(line);
         self.text(&text, why, 0, now, out)
+    }
+
+    /// Writes a stack trace that has no header. If it arrived together with the previous event, as in an old file, that
+    /// event's time is nearer to the truth than the arrival.
+    pub(super) fn stack_trace(
+        &mut self,
+        text: &str,
+        problem: Option<&str>,
+        now: Timestamp,
+        out: &mut Batch,
+    ) -> Result<WriteOutcome, Refusal> {
+        self.fields.clear();
+        self.fields.builder.push(MESSAGE, Value::Str(text));
+        self.fields.builder.push("level", Value::Str(Severity::Error.name()));
+        if let Some(problem) = problem {
+            self.fields.builder.push(PARSE_ERROR, Value::Str(problem));
+        }
+        match self.previous {
+            Some((time, written)) if now <= written.plus(TOGETHER_WITHIN) => self.finish_at(time, true, now, out),
+            _ => self.finish(None, now, out),
+        }
     }
 
     /// Writes an event with only a message. `why` is the parse error, and `left_out` the number of bytes discarded.

@@ -72,6 +72,15 @@ pub(crate) fn is_certain(line: &str) -> bool {
     is_spaced(line) || delimited::pairs(line).is_some()
 }
 
+/// Whether a line is a whole event, with its own time and level.
+pub(crate) fn is_event(line: &str) -> bool {
+    let has = |names: &[&str]| pairs(line).any(|(key, _)| names.contains(&key));
+    !line.starts_with([' ', '\t'])
+        && is_spaced(line)
+        && has(&["time", "ts", "t", "timestamp"])
+        && has(&["level", "lvl"])
+}
+
 fn is_spaced(line: &str) -> bool {
     let mut rest = line;
     let mut pieces = 0_usize;

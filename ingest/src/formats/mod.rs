@@ -17,7 +17,7 @@ mod journal;
 mod leef;
 mod lines;
 pub(crate) mod log;
-mod logfmt;
+pub(crate) mod logfmt;
 mod mapping;
 pub(crate) mod mixed;
 mod names;

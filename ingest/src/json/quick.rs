@@ -15,6 +15,7 @@ use crate::scan::Scanner;
 pub(super) fn read(text: &str, fields: &mut Fields) -> Option<()> {
     let mut parser = Parser { text, at: 0, unescaped: String::new() };
     parser.object(fields, 0)?;
+    super::duplicates::keep(fields, 0).ok()?;
     (parser.peek().is_none() && !fields.huge_number).then_some(())
 }
 

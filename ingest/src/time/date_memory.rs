@@ -30,11 +30,13 @@ pub struct SharedOrder(AtomicU8);
 impl SharedOrder {
     const STATES: [Option<DateOrder>; 3] = [None, Some(DateOrder::Month), Some(DateOrder::Day)];
 
-    fn get(&self) -> Option<DateOrder> {
+    /// Returns `None` until a file has shown an order.
+    pub fn get(&self) -> Option<DateOrder> {
         SharedOrder::STATES[usize::from(self.0.load(Ordering::Relaxed))]
     }
 
-    fn set(&self, order: DateOrder) {
+    /// Makes this the first guess for files that are opened from now on.
+    pub fn set(&self, order: DateOrder) {
         let state = SharedOrder::STATES.iter().position(|state| *state == Some(order));
         self.0.store(state.unwrap_or(0) as u8, Ordering::Relaxed);
     }

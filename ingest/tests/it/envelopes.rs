@@ -59,3 +59,14 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn every_value_of_a_repeated_key_is_stored() {
+    let events = r#"{"user":"al","user":"bo","user_2":"cy","a.b":"flat","a":{"b":"nested"}}
+        {"time":"12ms","time":"2026-08-01T12:00:00Z","\u0061":"first","a":"second"}"#;
+    crate::files::check(
+        Format::Ndjson,
+        events,
+        &["user_3 al bo cy flat nested", "2026-08-01 time_2 12ms first second"],
+    );
+}

@@ -85,3 +85,28 @@ fn the_order_is_remembered_for_the_next_file_or_can_be_stated() {
         assert_eq!(days(&stated, template, &["05/12/2026"], "12-05"), "05-12", "{template}");
     }
 }
+
+#[test]
+fn times_that_cannot_be_placed_are_reported() {
+    let zone = jiff::tz::TimeZone::get("Europe/Berlin").unwrap();
+    let config = DecoderConfig { zone, ..decoder_config(Format::Detect) };
+    let notes = |day: &str, times: [&str; 3]| {
+        let log = times.map(|time| format!("{day}{time}:00 INFO up\n")).concat();
+        vigil_ingest::assumptions(log.as_bytes(), &config, crate::NOW).concat()
+    };
+    assert!(notes("", ["10:00", "11:00", "12:00"]).contains("no date"));
+    assert!(notes("2026-10-25 ", ["04:00", "02:30", "05:00"]).contains("repeats in autumn"));
+    assert_eq!(notes("2026-10-25 ", ["02:50", "02:10", "03:00"]), "");
+}
+
+#[test]
+fn a_stated_zone_or_half_day_counts() {
+    for time in ["21:00:00 Asia/Tokyo", "09:00:00 -03", "01:00:00 p.m. +0100"] {
+        check(Format::Log, &format!("2026-08-01 {time} INFO up"), &[NOON]);
+    }
+    for time in ["21:00:00", "12:00:00 UTC"] {
+        check(Format::Cef, &format!("CEF:0|V|P|1|e|n|1|rt=Aug 01 2026 {time} dtz=Asia/Tokyo"), &[NOON]);
+    }
+    check(Format::Syslog, "<13>Aug  1 12:00:00 h LEEF: 1.0|V|P|1|e|src=1.2.3.4#011usrName=a", &["source.ip user.name"]);
+    check(Format::Ndjson, r#"{"job":4,"Records":[{"eventTime":"2026-08-01T12:00:00Z"}]}"#, &["job 2026-08-01T12"]);
+}

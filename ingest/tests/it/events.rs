@@ -37,7 +37,7 @@ fn whole_numbers_of_any_size_are_kept() {
 fn the_last_duplicate_field_wins_and_reserved_names_are_moved() {
     let body = "{\"a\":1,\"a\":2,\"_id\":\"x\",\"_class\":3,\"_other\":4,\"_time\":\"unreadable\",\"x\":{\"_id\":5}}";
     expect![[r#"
-        arrived 1970-01-01T00:00:01Z {"_class_": Int(3), "_id_": Str("x"), "_other": Int(4), "_time_": Str("unreadable"), "a": Int(2), "x._id": Int(5)}
+        arrived 1970-01-01T00:00:01Z {"_class_": Int(3), "_id_": Str("x"), "_other": Int(4), "_time_": Str("unreadable"), "a": Int(2), "a_2": Int(1), "x._id": Int(5)}
     "#]]
     .assert_eq(&show(&decoder_config(Format::Ndjson), body));
 }
@@ -52,7 +52,7 @@ fn the_first_name_that_reads_as_a_time_gives_it() {
     expect![[r#"
         2026-08-01T12:00:00.5Z {"datetime": Str("2026-01-01T00:00:00Z"), "time": Str("soon"), "ts": Str("2026-01-02T00:00:00Z")}
         2026-08-01T12:00:00.123Z {}
-        arrived 1970-01-01T00:00:01Z {"time": Int(12)}
+        arrived 1970-01-01T00:00:01Z {"time": Int(12), "time_2": Str("2026-08-01T12:00:00Z")}
         arrived 1970-01-01T00:00:01Z {"a.time": Str("2026-08-01T12:00:00Z"), "time": Int(250)}
     "#]]
     .assert_eq(&show(&decoder_config(Format::Ndjson), body));

@@ -10,6 +10,7 @@ mod event_times;
 mod events;
 mod evtx;
 mod files;
+mod foreign_lines;
 mod framings;
 mod gelf;
 mod journal;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use vigil_crdt::control::{Role, Scope};
 use vigil_model::{Class, ClassSet};
+use vigil_query::common::comparable;
 
 /// A role and the events that it is limited to, as in a token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,7 +79,9 @@ impl Grant {
         }
         let is_open = |class: &Class| {
             let own = filters(*class);
-            !own.is_empty() && (own.contains("") || own.is_superset(&chosen))
+            // A filter of an earlier release and a new one may be written alike, but stored differently.
+            let has = |filter: &&str| own.contains(filter) || own.iter().any(|it| comparable(it) == comparable(filter));
+            !own.is_empty() && (own.contains("") || chosen.iter().all(has))
         };
         Some(Grant { role, classes: Class::ALL.into_iter().filter(is_open).collect(), filter: join(&chosen, "OR") })
     }

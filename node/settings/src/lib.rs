@@ -48,7 +48,7 @@ use check::Checked;
 pub use check::{Found, Values};
 pub use checks::CheckSettings;
 pub use definitions::{SETTINGS, Setting};
-pub use filters::DEFAULTS_FILE;
+pub use filters::{DEFAULTS_FILE, search_filters_of_fleet};
 pub use forming::JOIN_TICKET_VARIABLE;
 pub use forwarders::{directory_of_section, forwarders};
 pub use kind::Value;
@@ -91,7 +91,7 @@ pub struct Loaded {
     pub sso: Arc<vigil_signin::sso::Sso>,
     /// All problems, ordered by file and line.
     pub problems: Vec<Problem>,
-    /// Those of the problems that name a filter which differs from a search.
+    /// The filters that may differ from a search, for doctor.
     pub literal_filters: Vec<Problem>,
     /// The files that were read.
     pub files: Vec<PathBuf>,
@@ -126,8 +126,7 @@ fn usual_files(variables: &BTreeMap<String, String>) -> Vec<PathBuf> {
 pub fn load(layers: &Layers) -> Loaded {
     let Checked { mut values, mut sections, mut problems } = merge(layers);
     profile::apply(&mut values);
-    let literal_filters = filters::settle(&mut sections, &values);
-    problems.extend(literal_filters.iter().cloned());
+    let literal_filters = filters::settle(&mut sections, &values, &mut problems);
     problems.extend(check_together(&values));
     problems.extend(ambiguous_age::check(&values));
     problems.extend(assistant::check(&values));

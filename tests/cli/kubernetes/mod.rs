@@ -107,8 +107,10 @@ fn events_get_the_fields_of_their_own_pod() {
     assert_eq!(pod_fields(&node, "sidecar")["k8s.container.name"], "proxy");
     assert_eq!(pod_fields(&node, "static")["k8s.pod.label.tier"], "control");
     for (message, pod, uid) in [("predecessor", "web-0", "1a"), ("deleted", "job", "3c")] {
-        let of_path =
-            json!({"k8s.namespace.name": "shop", "k8s.pod.name": pod, "k8s.pod.uid": uid, "k8s.container.name": "app"});
+        let of_path = json!({
+            "k8s.namespace.name": "shop", "k8s.pod.name": pod, "k8s.pod.uid": uid, "k8s.container.name": "app",
+            "k8s.pod.labels_missing": "true",
+        });
         assert_eq!(pod_fields(&node, message), of_path);
     }
 
@@ -171,6 +173,7 @@ fn a_silent_api_server_is_reported_and_holds_back_no_event() {
     let node = machine.start();
     let fields = pod_fields(&node, "during the outage");
     assert_eq!((&fields["k8s.pod.name"], &fields["k8s.pod.label.app"]), (&json!("web"), &Value::Null));
+    assert_eq!(node.client().count("k8s.pod.labels_missing:true"), 1);
     assert!(status(&node).contains("pod shop/web"), "{}", status(&node));
 
     machine.api.state().stalled = None;

@@ -47,6 +47,8 @@ fn a_process_is_reported_without_its_password_and_the_gap_is_named() {
         status["host"]["gaps"].to_string().contains("may be missed")
             && !status["warnings"].to_string().contains("may be missed")
     });
+    site.write_settings(&settings(json!({"collect": "connections", "sensor": "off"})));
+    wait_for_gap(site, "inside containers are not seen");
 }
 
 #[test]

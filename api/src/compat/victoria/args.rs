@@ -65,13 +65,21 @@ impl Args {
     }
 
     /// As [`Args::read`], for an endpoint that describes the selected events. Clients send it the whole query, so it
-    /// keeps only the pipes that select events: the last `filter` before any aggregation, and those that lead up to it.
+    /// keeps only the pipes that select or compute fields, and reports the others.
     pub(super) async fn read_filter(app: Arc<App>, request: Request) -> Result<Args, Failure> {
         let mut args = Args::read(app, request).await?;
         let pipes = &mut args.parsed.query.pipes;
+        pipes.retain(|pipe| !matches!(pipe, Pipe::Sort(_)));
         let of_single_events = vigil_index::Lens::needs_end(pipes).unwrap_or(pipes.len());
         let last_filter = pipes[..of_single_events].iter().rposition(|pipe| matches!(pipe, Pipe::Where(_)));
-        pipes.truncate(last_filter.map_or(0, |at| at + 1));
+        let selecting = last_filter.map_or(0, |at| at + 1);
+        let computing = pipes[selecting..of_single_events].iter().take_while(|pipe| keeps_event_whole(pipe)).count();
+        let ignored = pipes.split_off(selecting + computing);
+        args.gaps.warn(ignored.first().map(|pipe| {
+            let pipe = pipe.to_string();
+            let name = pipe.split(' ').next().unwrap_or_default();
+            format!("this endpoint describes whole events, and has ignored the pipes from `{name}` on")
+        }));
         Ok(args)
     }
 
@@ -121,6 +129,14 @@ impl Args {
             }
             _ => Ok(()),
         }
+    }
+}
+
+fn keeps_event_whole(pipe: &Pipe) -> bool {
+    match pipe {
+        Pipe::Fields(_) | Pipe::Delete(_) => false,
+        Pipe::Rename(names) => names.iter().all(|(from, _)| from != vigil_query::TIME_FIELD),
+        _ => true,
     }
 }
 

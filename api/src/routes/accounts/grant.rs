@@ -9,7 +9,7 @@ use crate::http::failure::{Failure, refusal};
 
 /// Validates a role and its scope with the same rules as for tokens. A filter that is that of the `replaced` grant keeps
 /// its meaning, since a form sends it along with any other change.
-pub(super) fn grant(
+pub(super) async fn grant(
     app: &App,
     role: Option<&str>,
     classes: Option<Vec<String>>,
@@ -28,7 +28,10 @@ pub(super) fn grant(
     }
     let filter = match replaced {
         Some(replaced) if as_written(&replaced.filter) == order.scope.filter => replaced.filter,
-        _ => app.backend.token_store().filter_to_store(&order.scope.filter)?,
+        _ => {
+            crate::routes::misread_paths::check(app, &order.scope.filter).await?;
+            app.backend.token_store().filter_to_store(&order.scope.filter)?
+        }
     };
     Ok(Some(Grant { role: order.role, classes: order.scope.visible(), filter }))
 }

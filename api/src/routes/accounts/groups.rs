@@ -121,7 +121,7 @@ async fn set(State(app): State<Arc<App>>, Path(name): Path<String>, request: Req
     Credentials::of(&*app.backend).refuse(&name)?;
     check(&name, &external)?;
     let replaced = lookup(&accounts.directory(), &name)?.and_then(|group| group.settings.grant.clone());
-    let grant = grant(&app, role.as_deref(), classes, filter, replaced)?;
+    let grant = grant(&app, role.as_deref(), classes, filter, replaced).await?;
     let act =
         users::with_grant(act, grant.as_ref()).with("group.name", &name).with("group.external", external.join("; "));
     let new = GroupId(random()?);

@@ -160,7 +160,7 @@ async fn create(State(app): State<Arc<App>>, request: Request) -> Answer {
     let act = AuditedAction::of("user.create", &request);
     let accounts = app.accounts()?;
     let UserRequest { name, full_name, email, role, classes, filter, groups } = json_body::read(&app, request).await?;
-    let grant = grant(&app, role.as_deref(), classes, filter, None)?;
+    let grant = grant(&app, role.as_deref(), classes, filter, None).await?;
     let directory = accounts.directory();
     let ids = groups.iter().map(|name| Ok(groups::find(&directory, name)?.id)).collect::<Result<Vec<_>, Failure>>()?;
     let act = with_grant(act, grant.as_ref()).with("group.name", groups.join(","));
@@ -196,7 +196,7 @@ async fn logout(State(app): State<Arc<App>>, Path(user): Path<String>, request: 
 async fn role(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
     let act = AuditedAction::of("user.role", &request);
     let RoleRequest { role, classes, filter } = json_body::read(&app, request).await?;
-    let grant = grant(&app, Some(&role), classes, filter, None)?;
+    let grant = grant(&app, Some(&role), classes, filter, None).await?;
     edit(&app, with_grant(act, grant.as_ref()), &user, |id| vec![Edit::Role(id, grant.clone())]).await
 }
 

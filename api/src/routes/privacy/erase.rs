@@ -93,6 +93,7 @@ async fn erase(State(app): State<Arc<App>>, request: Request) -> Result<Response
     let (reports, of_accounts) = accounts::reports(&app, &people, &quotes.silences).await;
     found.accounts = reports;
     mentions.extend(of_accounts);
+    crate::routes::misread_paths::check(&app, &wanted.filter).await?;
     // It fails if a holder does, so nothing may have been destroyed yet.
     found.held = app.backend.erasure().held(ids.clone()).await?;
     let is_incomplete = !found.missing.is_empty() || found.partial_reason.is_some();

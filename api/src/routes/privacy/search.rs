@@ -6,7 +6,7 @@ use vigil_backend::limits::ERASURE_EVENTS_MAX;
 use vigil_backend::{Found, FoundClass, Missing, SeriesMatches, read_time};
 use vigil_index::{Answer, OwnedValue, Row};
 use vigil_model::{Class, EventId, Timestamp};
-use vigil_query::common::portable_text;
+use vigil_query::common::{Effect, guarded, portable_text};
 use vigil_query::limits::QUERY_BYTES_MAX;
 use vigil_query::{Filter, Permission, PermittedQuery, Pipe, Query, TimeRange};
 
@@ -286,8 +286,6 @@ fn moment(text: &str, name: &str, now: Timestamp) -> Result<Option<Timestamp>, F
 
 /// Returns the query as text for other members.
 pub(super) fn text(search: &Search) -> String {
-    search
-        .shared
-        .as_ref()
-        .map_or_else(|| Filter::All.to_string(), |permitted| portable_text(permitted.query(), QUERY_BYTES_MAX))
+    let Some(query) = search.shared.as_ref().map(PermittedQuery::query) else { return Filter::All.to_string() };
+    guarded(portable_text(query, QUERY_BYTES_MAX), query, Effect::Erases)
 }

@@ -4,9 +4,9 @@ pub(crate) mod envelope;
 mod explanation;
 mod language;
 mod parsed_query;
+mod probes;
 pub(crate) mod render;
 mod run;
-mod units;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -145,8 +145,8 @@ async fn query(State(app): State<Arc<App>>, request: Request) -> Result<Response
     let params = params(&app, request).await?;
     let order = ParsedRequest::read(&app, params, &accept, permission)?;
     let class = order.request.permitted.class();
-    let compared = if order.is_first_page && order.request.hints { order.query.compared_fields() } else { Vec::new() };
-    let probe = (!compared.is_empty()).then(|| order.request.clone());
+    let wants_hints = order.is_first_page && order.request.hints;
+    let probes = if wants_hints { probes::Probes::of(&order.query, &order.request) } else { None };
     let mut answer = run(&app, order.request, Deadline::within(order.time_limit)).await?;
     if class == Class::Audit {
         accounts::add_names(&app, &mut answer.answer.rows);
@@ -157,9 +157,11 @@ async fn query(State(app): State<Arc<App>>, request: Request) -> Result<Response
     let nothing = answer.answer.stats.rows_matched == 0 || answer.answer.rows.is_empty();
     let found = !(order.is_first_page && answer.answer.complete && nothing);
     answer.answer.hints.extend(order.query.hints(&order.text, found));
-    if let Some(probe) = probe.filter(|_| answer.answer.hints.is_empty()) {
-        let samples = units::samples(&app, &probe, compared, &answer.answer.rows).await;
-        answer.answer.hints = order.query.unit_hints(&order.text, &samples);
+    if let Some(probes) = probes.filter(|_| answer.answer.hints.is_empty()) {
+        answer.answer.hints = probes.hints(&app, &order.query, &order.text, &answer.answer.rows).await;
+    }
+    if wants_hints {
+        answer.answer.hints.extend(order.query.accent_hint(probes::texts(&answer.answer.rows)));
     }
     Ok(render::respond(answer, &access, order.explanation, order.format, began.elapsed()))
 }

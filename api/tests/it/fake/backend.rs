@@ -381,6 +381,10 @@ impl TokenBackend for Handle {
         state.others.tokens.iter().find(|(known, _)| known == secret).map(|(_, access)| access.clone())
     }
 
+    fn member_with_literal_filters(&self) -> Option<String> {
+        None
+    }
+
     fn filter_to_store(&self, written: &str) -> Result<String, ClusterFailure> {
         Ok(written.to_owned())
     }

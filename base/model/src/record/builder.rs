@@ -74,6 +74,24 @@ impl RecordBuilder {
         self.fields.iter().filter_map(|field| Some((std::str::from_utf8(self.name(field)).ok()?, self.value(field)?)))
     }
 
+    /// Returns `false` only if all names differ. It is much cheaper than sorting them.
+    pub fn may_have_duplicates(&self) -> bool {
+        const SEARCHES_MAX: usize = 16;
+        let mut seen = [0_u64; 64];
+        let mut searches = 0;
+        self.fields.iter().enumerate().any(|(n, field)| {
+            let name = self.name(field);
+            let last = name.last_chunk().map_or(0, |last| u64::from_le_bytes(*last));
+            let mixed = field.first.swap_bytes() ^ last.rotate_left(29) ^ name.len() as u64;
+            let hash = mixed.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 52;
+            let (word, bit) = (&mut seen[hash as usize / 64], 1 << (hash % 64));
+            let collides = *word & bit != 0;
+            *word |= bit;
+            searches += usize::from(collides);
+            collides && (searches > SEARCHES_MAX || self.fields[..n].iter().any(|other| self.name(other) == name))
+        })
+    }
+
     /// Sorts the fields by name and keeps the last of each duplicate. Afterwards, each index refers to a unique field.
     pub fn settle(&mut self) {
         self.sorter.settle(&mut self.fields, &self.arena);

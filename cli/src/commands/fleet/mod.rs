@@ -11,7 +11,7 @@ use vigil_backend::FleetChange;
 use vigil_client::{Exit, Failure, read_json, segment};
 use vigil_model::units::parse_duration;
 
-use super::documents::{Collection, DocumentCommand};
+use super::documents::Collection;
 use crate::Context;
 use crate::args::template;
 
@@ -82,7 +82,9 @@ pub(crate) fn run(context: &Context, args: FleetArgs) -> Result<Exit, Failure> {
     match args.command.unwrap_or(FleetCommand::Show) {
         FleetCommand::Show => overview::run(context),
         FleetCommand::Set { change, file } => {
-            documents.run(DocumentCommand::Save { id: change.id.clone(), file, activate: true })?;
+            let text = super::documents::read(&file)?;
+            super::match_count::note_each(context, &vigil_settings::search_filters_of_fleet(&text));
+            documents.save(&change.id, text, None, true)?;
             wait::run(context, Some(&change.id), change.patience.within)
         }
         FleetCommand::Rollback(change) => steer(context, &change, "rollback"),

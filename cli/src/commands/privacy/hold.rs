@@ -96,10 +96,11 @@ fn place(context: &Context, client: &Client, args: PlaceArgs) -> Result<Exit, Fa
     ));
     if !hold.filter.is_empty() && !hold.clear_text {
         context.style.note(
-            "its filter is encrypted, and erased at the release; a member of an earlier release cannot read it and keeps everything",
+            "its filter is encrypted, and erased at the release; a member that is too old to read it keeps everything",
         );
     }
     warn_of_clear_text(context, [&hold]);
+    crate::commands::match_count::note(context, &request.filter, request.classes.as_deref());
     Ok(Exit::Ok)
 }
 

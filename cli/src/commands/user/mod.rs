@@ -155,7 +155,7 @@ pub(super) fn add(context: &Context, args: AddArgs) -> Result<UserStatus, Failur
     let email = email.unwrap_or_default();
     let request = UserRequest { name, full_name, email, role, classes, filter, groups };
     let user = read_json(&context.client()?.post_json("/v1/users", &[], &request)?)?;
-    super::match_count::note(context, &request.filter);
+    super::match_count::note(context, &request.filter, request.classes.as_deref());
     Ok(user)
 }
 
@@ -177,7 +177,7 @@ pub(crate) fn run(context: &Context, args: UserArgs) -> Result<Exit, Failure> {
             let (classes, filter) = scope.parts();
             let request = RoleRequest { role, classes, filter };
             let bytes = context.client()?.post_json(&which.path("/role"), &[], &request)?;
-            super::match_count::note(context, &request.filter);
+            super::match_count::note(context, &request.filter, request.classes.as_deref());
             bytes
         }
         UserCommand::Disable(which) => post(which, "/disable")?,

@@ -16,7 +16,8 @@ use vigil_model::roles;
 pub(crate) use level::{bound as bound_level, levels_in_range, with_level_names};
 pub(crate) use policy::Meaning;
 pub use policy::{
-    SEARCH_MARK, as_search, as_written, comparable, difference_from_search, parse_policy, unfollowed_path,
+    Effect, SEARCH_MARK, as_search, as_written, comparable, difference_from_search, guarded, parse_policy,
+    possible_difference,
 };
 pub use site::{SITE, SITE_FIELD, SITE_WARNING, Sited, Sites};
 pub use stored::portable_text;

@@ -25,6 +25,8 @@ use crate::{Field, FieldTest, Filter, Matcher, NoFields, ParseError, Query, TIME
 pub const SEARCH_MARK: &str = "\n# also inside lists\n# with or without colours";
 /// The end of [`SEARCH_MARK`], which is all that `375b0c6` writes and reads. To earlier releases it is a comment.
 const COLOURS_MARK: &str = "\n# with or without colours";
+/// Precedes a condition with which earlier releases spare the events whose lists they cannot read. This one ignores it.
+const GUARD_MARK: &str = "\n# only for releases that follow no lists\n";
 /// What [`as_search`] puts around a filter. The line break ends a comment, and no person writes this form.
 const WRAPPER: [&str; 2] = ["search(\t", "\t\n\t)"];
 
@@ -43,7 +45,29 @@ pub fn parse_policy(text: &str, now: Timestamp) -> Result<Query, ParseError> {
         _ if text.ends_with(COLOURS_MARK) => Meaning::OutsideLists,
         _ => Meaning::Verbatim,
     };
-    parse_tests_as(meaning, text, now)
+    parse_tests_as(meaning, without_guard(text), now)
+}
+
+/// What a policy does to the events that it selects.
+#[derive(Clone, Copy)]
+pub enum Effect {
+    Keeps,
+    Erases,
+}
+
+/// Extends the text of `query`, which ends in [`SEARCH_MARK`], so that an earlier release destroys no event in doubt.
+pub fn guarded(policy: String, query: &Query, effect: Effect) -> String {
+    let Some((filter, doubtful)) = policy.strip_suffix(SEARCH_MARK).zip(query.unfollowed_events()) else {
+        return policy;
+    };
+    match effect {
+        Effect::Keeps => format!("{filter}{GUARD_MARK}OR ({doubtful}){SEARCH_MARK}"),
+        Effect::Erases => format!("({filter}){GUARD_MARK}NOT ({doubtful}){SEARCH_MARK}"),
+    }
+}
+
+fn without_guard(policy: &str) -> &str {
+    policy.strip_suffix(SEARCH_MARK).and_then(|text| text.rsplit_once(GUARD_MARK)).map_or(policy, |(filter, _)| filter)
 }
 
 /// Returns the text of a policy that selects what a search for `written` finds. A text that is no filter stays as it is,
@@ -57,6 +81,7 @@ pub fn as_search(written: &str) -> String {
 
 /// Returns a policy without the record of its meaning.
 pub fn as_written(policy: &str) -> String {
+    let policy = without_guard(policy);
     let unmarked = [SEARCH_MARK, COLOURS_MARK].iter().find_map(|mark| policy.strip_suffix(mark));
     let [open, close] = WRAPPER;
     unmarked.unwrap_or(policy).replace(open, "").replace(close, "")
@@ -65,12 +90,16 @@ pub fn as_written(policy: &str) -> String {
 /// Returns a text by which to tell whether two policies select the same events, apart from terminal colours.
 pub fn comparable(policy: &str) -> String {
     let written = as_written(policy);
-    let depends_on_meaning = difference_from_search(&written).is_some() || unfollowed_path(&written).is_some();
-    if depends_on_meaning { policy.to_owned() } else { written }
+    if possible_difference(&written).is_some() { policy.to_owned() } else { written }
+}
+
+/// Like [`difference_from_search`], and also names a path, which differs only for events that have a list there.
+pub fn possible_difference(policy: &str) -> Option<String> {
+    difference_from_search(policy).or_else(|| Some(format!("`{}` does not lead into lists", unfollowed_path(policy)?)))
 }
 
 /// Returns a dotted name that a search would follow into lists, but this policy does not.
-pub fn unfollowed_path(policy: &str) -> Option<String> {
+fn unfollowed_path(policy: &str) -> Option<String> {
     fn find(filter: Filter) -> Option<String> {
         match filter {
             Filter::Not(inner) => find(*inner),

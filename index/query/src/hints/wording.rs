@@ -8,7 +8,7 @@ use vigil_model::{Timestamp, roles};
 use super::each_test;
 use crate::error::shown;
 use crate::parse::{Parser, ends_value, is_keyword, is_name};
-use crate::{Bound, Field, FieldTest, Filter, Number, Query};
+use crate::{Bound, Field, FieldTest, Filter, Number, Pipe, Query};
 
 /// The placeholder token for any quoted text.
 const QUOTED: &str = "\"\"";
@@ -43,7 +43,7 @@ impl Query {
 
     /// Returns a hint wherever a number with a unit is compared with a plain one. `samples` has a value of each field.
     pub fn unit_hints(&self, text: &str, samples: &BTreeMap<String, String>) -> Vec<String> {
-        let units = with_units(&tokens(text));
+        let units = with_units(&text.split(ends_value).collect::<Vec<_>>());
         let mut hints = Vec::new();
         self.each_comparison(&mut |name, test| match samples.get(name).filter(|_| !text.is_empty()) {
             Some(sample) if sample.parse::<f64>().is_ok() => {
@@ -56,7 +56,9 @@ impl Query {
     }
 
     fn each_comparison(&self, each: &mut dyn FnMut(&str, &FieldTest)) {
-        for filter in self.filters() {
+        let stats = self.pipes.iter().filter_map(|pipe| if let Pipe::Stats(stats) = pipe { Some(stats) } else { None });
+        let conditions = stats.flat_map(|stats| &stats.functions).filter_map(|stat| stat.only_if.as_ref());
+        for filter in self.filters().chain(conditions) {
             each_test(filter, &mut |field, test| {
                 if let (Field::Named(name), FieldTest::Compare(..) | FieldTest::Range { .. }) = (field, test)
                     && numbers(&mut test.clone()).iter().any(|number| **number != 0.0)

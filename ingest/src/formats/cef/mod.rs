@@ -11,7 +11,7 @@
 //! - `cs1=x cs1Label=Rule Name` yields `cs1`, `cs1Label` and `Rule Name: x`, unless the event already has that field.
 //!   The same applies to every key with a matching `Label` key.
 //! - A key with an ECS name ([`keys::RULES`]) is stored under that name only, as are the header fields.
-//! - The event time is `rt`, else `start`, else `end`. A value that does not parse as a time stays a field.
+//! - The event time is `rt`, else `start`, else `end`, in the zone `dtz`. A value that does not parse as a time stays a field.
 //! - `\n` and `\r` in a value are line breaks, as specified, even in an unescaped `C:\new`.
 
 mod extension;
@@ -292,7 +292,10 @@ fn event_time(whole: &str, pairs: &[Pair], draft: &mut Draft<'_>) -> Option<usiz
     candidates.extend(pairs.iter().enumerate().filter_map(|(n, pair)| Some((rank(pair)?, n))));
     candidates.sort_unstable();
     let mut read = candidates.iter().filter_map(|(_, n)| {
-        let time = time::any(pairs[*n].value(whole), draft.now, draft.zone)?;
+        let written = pairs[*n].value(whole);
+        let read = |text: &str| time::any(text, draft.now, draft.zone);
+        let zone = pairs.iter().find(|pair| written.contains(':') && pair.key(whole) == "dtz");
+        let time = zone.and_then(|zone| read(&format!("{written} {}", zone.value(whole)))).or_else(|| read(written))?;
         Some((*n, time))
     });
     let (n, time) = read.next()?;

@@ -54,7 +54,8 @@ impl Default for Leef {
 
 /// Returns the offset of `LEEF:` followed by a version.
 pub(crate) fn begins(line: &str) -> Option<usize> {
-    let is_version = |at: &usize| line[at + MARK.len()..].starts_with(|first: char| first.is_ascii_digit());
+    let is_version =
+        |at: &usize| line[at + MARK.len()..].trim_ascii_start().starts_with(|first: char| first.is_ascii_digit());
     memchr::memmem::find_iter(line.as_bytes(), MARK).find(is_version)
 }
 
@@ -69,7 +70,7 @@ impl LineParser for Leef {
     fn parse(&mut self, line: &str, draft: &mut Draft<'_>) -> Result<(), Mismatch> {
         check_length(line.len())?;
         let start = begins(line).ok_or("no `LEEF:` with a version")?;
-        let event = with_tabs(&line[start + MARK.len()..]);
+        let event = with_tabs(line[start + MARK.len()..].trim_ascii_start());
         let parts = split(&event)?;
         // If the fields do not fit in a record, fall back to the plain line.
         self.fill(line, &line[..start], &parts, draft).map_err(|refusal| Mismatch::Form(refusal.to_string()))

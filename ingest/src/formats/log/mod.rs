@@ -66,6 +66,9 @@ impl LineParser for Log {
             if is_event(text) || is_object(text) && json::is_valid(text) {
                 return Err("an object of JSON".into());
             }
+            if logfmt::is_event(text) {
+                return Err("a line of logfmt".into());
+            }
             // A line before the first event, or a foreign line.
             return Ok(draft.text(MESSAGE, text)?);
         };
@@ -196,6 +199,6 @@ pub(super) fn level_near_start(text: &str, draft: &Draft<'_>) -> Option<Severity
 }
 
 /// Returns a level that is set off among the first words of a text.
-pub(super) fn level_among_first_words(text: &str) -> Option<Severity> {
+pub(crate) fn level_among_first_words(text: &str) -> Option<Severity> {
     Severity::of_word(Marked::find(text)?.level)
 }

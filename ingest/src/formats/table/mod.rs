@@ -23,17 +23,19 @@ use self::quotes::Place;
 pub(crate) use self::quotes::whole_rows;
 use self::returns::Returns;
 use super::cut::Cutter;
+use super::mixed::is_object;
 use super::{Framing, Sink};
 use crate::draft::Draft;
 use crate::event::{MESSAGE, PARSE_ERROR};
 use crate::text::text_of;
 use crate::time::order::{Evidence, LOOKAHEAD_BYTES_MAX, is_overdue};
 use crate::time::prefix::Clock;
-use crate::{DecoderConfig, Refusal, Severity, time};
+use crate::{DecoderConfig, Refusal, Severity, json, time};
 
 /// Number of rows sampled before the first becomes an event.
 const ROWS_LEARNED_FROM: usize = 64;
 const PREAMBLE: &str = "log.preamble";
+const NO_SEPARATOR: &str = "the line has no separator, and may be no row of the table";
 const UNCLOSED_QUOTE: &str = "a quoted cell is not closed, and may contain later rows";
 
 /// The framing that joins lines into rows and parses them.
@@ -224,7 +226,11 @@ impl Framing for Table {
 }
 
 fn put(layout: &mut Layout, row: &Row, sink: &mut Sink<'_>) {
+    if layout.columns.len() > 1 && is_object(&row.text) && json::is_valid(&row.text) {
+        return sink.json(row.last, row.text.as_bytes());
+    }
     let cells = cells(&row.text, layout.separator);
+    let is_foreign = cells.len() == 1 && layout.columns.len() > 2;
     layout.order = layout.order.after(layout.evidence(&cells));
     let is_event = cells.iter().any(|cell| !cell.text.is_empty());
     let preamble = if is_event { layout.preamble.take() } else { None };
@@ -234,7 +240,7 @@ fn put(layout: &mut Layout, row: &Row, sink: &mut Sink<'_>) {
             if let Some(preamble) = &preamble {
                 draft.text(PREAMBLE, preamble)?;
             }
-            match row.problem {
+            match row.problem.or(is_foreign.then_some(NO_SEPARATOR)) {
                 Some(problem) if !draft.skipped && !draft.has(PARSE_ERROR) => draft.text(PARSE_ERROR, problem),
                 _ => Ok(()),
             }

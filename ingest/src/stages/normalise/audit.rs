@@ -49,7 +49,7 @@ const CALLS: [(&str, &str, &str); 19] = [
     ("execveat", "322", "281"),
 ];
 /// Fields that are written in hexadecimal if they have a space, a quote or a character beyond ASCII.
-const ENCODED: [&str; 9] = ["name", "proctitle", "cwd", "path", "exe", "comm", "ocomm", "cmd", "acct"];
+const ENCODED: [&str; 10] = ["key", "name", "proctitle", "cwd", "path", "exe", "comm", "ocomm", "cmd", "acct"];
 /// Audit fields that Beats rename to ECS names.
 const MOVED: [(&str, &str); 9] = [
     ("exe", "process.executable"),
@@ -131,10 +131,10 @@ fn header(text: &str) -> Option<(Option<&str>, &str, &str)> {
     (is_type && !kind.is_empty()).then_some((node, kind, rest))
 }
 
-/// Decodes a value in hexadecimal. The NUL between the arguments of a command becomes a space.
+/// Decodes a value in hexadecimal. The byte between the arguments of a command, or between keys, becomes a space.
 fn decoded(key: &str, value: &str) -> Option<String> {
     let bytes = HEXUPPER.decode(value.as_bytes()).ok().filter(|bytes| needs_encoding(key, bytes))?;
-    Some(String::from_utf8_lossy(&bytes).trim_end_matches('\0').replace('\0', " "))
+    Some(String::from_utf8_lossy(&bytes).trim_end_matches('\0').replace(['\0', '\x01'], " "))
 }
 
 /// `ausearch -i` quotes nothing, so an argument such as `4444` must not be mistaken for hex.

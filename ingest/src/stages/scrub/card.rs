@@ -188,7 +188,12 @@ pub(crate) fn is_named_as_id(cut: &Cut, field: &[u8], text: &[u8]) -> bool {
         }
         last => last.is_some_and(|last| is_one_of(last, &["id", "ids", "uid", "imei", "iccid", "orderid", "userid"])),
     };
-    is_id && !words_backwards(context).chain(words_backwards(field)).any(|word| is_one_of(word, CARD_WORDS))
+    is_id && !is_mentioned(context) && !is_mentioned(field)
+}
+
+/// Whether a text has a word that suggests a card.
+pub(crate) fn is_mentioned(text: &[u8]) -> bool {
+    words_backwards(text).any(|word| is_one_of(word, CARD_WORDS))
 }
 
 fn words_backwards(mut name: &[u8]) -> impl Iterator<Item = &[u8]> {

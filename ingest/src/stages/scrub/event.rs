@@ -93,6 +93,7 @@ impl Scrubber {
             return harmless.remember(fields);
         }
         self.spare_names_of_secrets(fields, &mut edits);
+        siblings::spare_ids(fields, &mut edits);
         self.follow_clues(fields, &clues, &mut edits);
         if self.switches.wants(&Kind::Repeat) {
             self.find_repeats(fields, &mut edits, &mut renamed);

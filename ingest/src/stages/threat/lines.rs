@@ -9,6 +9,8 @@ use crate::networks::address;
 const SAMPLE_LINES: usize = 64;
 /// Maximum number of columns sampled.
 const COLUMNS_MAX: usize = 64;
+/// The addresses to which a hosts file maps malicious names.
+const SINKHOLES: [&str; 4] = ["0.0.0.0", "127.0.0.1", "::", "::1"];
 
 /// Yields each line's number and candidate indicator. `is` tests whether a string is an indicator.
 pub(super) fn indicators<'t>(
@@ -22,6 +24,7 @@ pub(super) fn indicators<'t>(
     // With `type`, the columns of other types are not meant.
     named.retain(|column| lines().any(|(line, _)| cells(line).nth(*column).is_some_and(&is)));
     let likeliest = column(sample(), &is);
+    let is_table = 2 * sample().filter(|line| line.contains(',')).count() > sample().count();
     // Its name may be one that is not known here.
     let has_indicators = sample().any(|line| cells(line).nth(likeliest).is_some_and(&is));
     if has_indicators && !named.is_empty() && !named.contains(&likeliest) {
@@ -33,7 +36,9 @@ pub(super) fn indicators<'t>(
                 let all = named.iter().filter_map(|column| cells(line).nth(*column));
                 all.filter(|cell| !matches!(*cell, "" | "-" | "n/a" | "N/A")).map(Cow::Borrowed).collect()
             }
-            0 => first(line).into_iter().collect(),
+            // An address with a comma, among lines that have no columns.
+            0 if !is_table && line.starts_with("http") => line.split_whitespace().take(1).map(Cow::Borrowed).collect(),
+            0 => first(line).into_iter().chain(aliases(line).map(Cow::Borrowed)).collect(),
             column => cells(line).nth(column).map(Cow::Borrowed).into_iter().collect(),
         };
         found.into_iter().map(move |text| (number, text))
@@ -92,19 +97,25 @@ fn cells(line: &str) -> impl Iterator<Item = &str> {
     })
 }
 
+/// Returns the names after the first in a line of a hosts file.
+fn aliases(line: &str) -> impl Iterator<Item = &str> {
+    let mut words = line.split('#').next().unwrap_or_default().split_whitespace();
+    let is_sinkhole = words.next().is_some_and(|first| SINKHOLES.contains(&first));
+    words.skip(1).filter(move |word| is_sinkhole && word.contains('.') && address(word).is_none())
+}
+
 fn first(line: &str) -> Option<Cow<'_, str>> {
     if let Some(quoted) = line.strip_prefix('"') {
         return quoted.split('"').next().map(Cow::Borrowed);
     }
-    let ends = |c: char| c.is_whitespace() || c == ',' || (c == ';' && !line.contains("://"));
+    let ends = |c: char| c.is_whitespace() || c == ',' || (matches!(c, ';' | '#') && !line.contains("://"));
     let mut words = line.split(ends).filter(|word| !word.is_empty());
     let first = words.next()?;
     match (first, words.next()) {
         // Tor lists an exit in several lines, of which one has the address.
         ("ExitAddress", address) => address.map(Cow::Borrowed),
         ("ExitNode" | "Published" | "LastStatus", _) => None,
-        // A hosts file maps malicious names to a sinkhole address.
-        ("0.0.0.0" | "127.0.0.1" | "::" | "::1", Some(name)) if address(name).is_none() => Some(name.into()),
+        (sinkhole, Some(name)) if SINKHOLES.contains(&sinkhole) && address(name).is_none() => Some(name.into()),
         // `1.2.3.0 - 1.2.3.9`, `1.2.3.0 1.2.3.9`
         (from, Some("-")) => Some(words.next().map_or(from.into(), |to| format!("{from}-{to}").into())),
         (from, Some(to)) if address(from).is_some() && address(to).is_some() => Some(format!("{from}-{to}").into()),

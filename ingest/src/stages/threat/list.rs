@@ -42,6 +42,7 @@ impl ListContent {
     pub fn warning(&self) -> Option<String> {
         let ListContent { skipped, first_skipped, .. } = self;
         match skipped {
+            0 if self.indicators == 0 => Some("it is empty, and matches nothing".to_owned()),
             0 => None,
             1 => Some(format!("1 entry is not an indicator: {first_skipped}")),
             _ => Some(format!("{skipped} entries are not indicators: {first_skipped}")),
@@ -68,6 +69,8 @@ pub enum ListError {
     TooManyIndicators,
     #[error("there is no indicator in it")]
     Empty,
+    #[error("it is a message that mentions one indicator, and no list")]
+    Prose,
 }
 
 impl ThreatList {
@@ -97,10 +100,16 @@ impl ThreatList {
             _ => lines::indicators(text, is_one).for_each(|(line, text)| add(Some(line), &text, Timestamp::MAX)),
         }
         content.indicators = table.len();
-        // A feed has only its comments while there is no threat of its kind.
-        let may_be_empty = self.feed.is_some() && content.skipped == 0 && !text.trim_start().starts_with('{');
+        let had_indicators = self.table.read().unwrap_or_else(PoisonError::into_inner).len() > 0;
+        // A feed has only its heading while there is no threat of its kind. A single sentence is more likely an error.
+        let is_heading = !had_indicators || text.trim().contains(['[', ',', '\n']);
+        let may_be_empty =
+            self.feed.is_some() && content.skipped == 0 && is_heading && !text.trim_start().starts_with('{');
         match content.indicators {
             0 if !may_be_empty => return Err(ListError::Empty),
+            1 if had_indicators && content.skipped > 1 && self.feed.is_some() && !text.contains(['{', ',']) => {
+                return Err(ListError::Prose);
+            }
             count if count > INDICATORS_MAX => return Err(ListError::TooManyIndicators),
             _ => {}
         }

@@ -150,3 +150,19 @@ proptest! {
         applied(&*stage, &serde_json::json!({ "x": text }).to_string());
     }
 }
+
+#[test]
+fn a_line_is_not_cut_short() {
+    let values = "b.example https://e.example/x,y 192.0.2.7";
+    let feed = "0.0.0.0 a.example b.example\nhttps://e.example/x,y\n192.0.2.7#4#2\n";
+    assert_eq!(listed(feed, values), (values.split(' ').collect(), None));
+}
+
+#[test]
+fn an_error_message_does_not_replace_a_feed() {
+    let feed = super::list::Feed { url: String::new(), every: std::time::Duration::ZERO };
+    let list = ThreatList::new(String::new(), None, Some(feed));
+    list.load(b"192.0.2.7").unwrap();
+    assert!(list.load(b"# slow down").is_err() && list.load(b"Too many from\n192.0.2.1\nTry later").is_err());
+    assert!(list.load(b"# a list\n# 0 entries").unwrap().warning().unwrap().contains("empty"));
+}

@@ -15,6 +15,7 @@ fn a_number_that_is_named_as_an_id_is_no_card() {
         r#"{"order_id":"$"}"#,
         r#"{"shipment":{"trackingNumber":"$"}}"#,
         r#"{"lines":[{"orderId":"$"}]}"#,
+        r#"{"order_id":"$","message":"order $ shipped"}"#,
         "shipped order_id=$ today",
         "the order with id: $ is late",
     ] {
@@ -26,6 +27,8 @@ fn a_number_that_is_named_as_an_id_is_no_card() {
         "GET /cards/lookup/details?id=$",
         r#"{"number":"$"}"#,
         r#"{"order_id":"paid with $"}"#,
+        r#"{"order_id":"$","message":"card $ declined"}"#,
+        r#"{"order_id":"$","pan":"$=2812"}"#,
         "card id $",
         "paid $",
         "not valid: $",

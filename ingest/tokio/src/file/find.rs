@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::DirEntryExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use glob::MatchOptions;
 
@@ -82,6 +82,20 @@ pub(super) fn within(directory: &str, is_wanted: impl Fn(&str, u64) -> bool) -> 
         }
     }
     found
+}
+
+/// Returns the directories in which a new entry may lead to a new match.
+pub(super) fn directories(pattern: &str) -> Vec<PathBuf> {
+    let mut directories = Vec::new();
+    for parent in Path::new(pattern).ancestors().skip(1) {
+        if Path::new(".").join(parent).is_dir() {
+            directories.push(parent.to_owned());
+            break;
+        }
+        let matches = glob::glob_with(&parent.to_string_lossy(), options()).into_iter().flatten().flatten();
+        directories.extend(matches.filter(|path| path.is_dir()));
+    }
+    directories
 }
 
 /// Returns whether any of the globs matches the path.

@@ -11,6 +11,7 @@ use super::mark::{FileId, Mark, Print, bytes, written};
 use super::open::Start;
 use super::origin::Origin;
 use super::positions::Positions;
+use super::prefix::Prefix;
 use super::reading::{Reading, Span};
 use crate::batcher::Batcher;
 use crate::control::Job;
@@ -20,7 +21,7 @@ use crate::limits::CONTINUATION_MILLISECONDS;
 /// Number of bytes at the start of a file that are searched for header lines.
 const PREAMBLE_BYTES: usize = 8 * 1024;
 /// Number of bytes at the start of a table from which its columns are learned again.
-const TABLE_HEAD_BYTES: usize = 32 * 1024;
+const TABLE_HEAD_BYTES: u64 = 32 * 1024;
 /// Idle time after which a file in a whole-file format counts as complete.
 const WHOLE_AFTER: Duration = Duration::from_secs(5);
 /// Idle time after which a line without a line feed counts as complete, as the last one of a crashed program is.
@@ -51,6 +52,7 @@ pub(super) struct Follow {
     origin: Origin,
     file: File,
     input: Input,
+    prefix: Prefix,
     reading: Reading,
     /// Lines of incomplete events from an earlier read that have yet to be read again.
     again: Vec<Span>,
@@ -107,6 +109,7 @@ impl Follow {
             origin,
             file,
             input,
+            prefix: Prefix::default(),
             reading,
             kept: known.then(|| (at, again.clone())),
             again,
@@ -154,6 +157,18 @@ impl Follow {
             return Ok(false);
         }
         self.at_end = false;
+        if self.has_prefix() {
+            // A file that was opened again has yet to be hashed.
+            self.prefix.up_to(&self.file, self.kept.as_ref().map_or(0, |(at, _)| *at))?;
+            self.truncated =
+                self.prefix.is_overwritten(&self.file, self.input.is_changed(&self.file), gather.clock())?;
+            if self.truncated {
+                if self.input.is_there(&self.file, self.reading.fed())? {
+                    job.note(&format!("{} was rewritten, and is read again from its start", self.path));
+                }
+                return Ok(false);
+            }
+        }
         // One span at a time, so that after an error the next step reads the remaining ones.
         while let Some((from, to)) = self.again.first().copied() {
             let lines = bytes(&self.file, from, (to - from) as usize)?;
@@ -182,6 +197,11 @@ impl Follow {
             Next::Truncated => self.truncated = true,
         }
         Ok(false)
+    }
+
+    /// Binary formats update their headers in place.
+    fn has_prefix(&self) -> bool {
+        !self.input.is_packed() && self.reading.is_text() && self.reading.fed() <= super::prefix::BYTES_MAX
     }
 
     fn silent(&mut self, job: &Job, gather: &mut Batcher) {
@@ -375,12 +395,13 @@ impl Follow {
             return Ok(());
         }
         let mark = Mark::of(&self.file, self.id, self.log.clone(), at, self.input.is_packed(), now)?;
+        let prefix = self.has_prefix().then(|| self.prefix.up_to(&self.file, at)).transpose()?;
         // If the file was truncated meanwhile, this mark is meaningless, and the previous one identifies its copy.
         if !self.input.is_there(&self.file, self.reading.fed())? {
             return Ok(());
         }
         self.kept = Some((at, waiting.clone()));
-        positions.put(Mark { done: self.done, waiting, ..mark });
+        positions.put(Mark { done: self.done, waiting, prefix, ..mark });
         Ok(())
     }
 }
@@ -389,15 +410,9 @@ fn continuation() -> Duration {
     Duration::from_millis(CONTINUATION_MILLISECONDS)
 }
 
-/// Returns the first bytes before `at`, from which the columns of a table are learned again. A UTF-16 file has
-/// none, since its rows cannot be told apart in its bytes.
+/// Returns the first bytes before `at`, from which the columns of a table are learned again.
 fn table_head(file: &File, path: &str, at: u64) -> io::Result<Vec<u8>> {
-    let head = super::input::first_bytes(
-        file,
-        path,
-        usize::try_from(at).map_or(TABLE_HEAD_BYTES, |at| at.min(TABLE_HEAD_BYTES)),
-    )?;
-    Ok(if Utf16::of(&head).is_some() { Vec::new() } else { head })
+    super::input::first_bytes(file, path, at.min(TABLE_HEAD_BYTES) as usize)
 }
 
 /// Returns the header lines that define how the other lines are parsed.

@@ -205,11 +205,12 @@ pub(super) fn compare(file: &File, path: &str, mark: &Mark) -> io::Result<Likene
     } else {
         bytes(file, from, mark.tail.length)?
     };
-    Ok(match () {
-        () if mark.tail.is_of(&tail) => Likeness::Copy,
-        () if tail.len() < mark.tail.length => Likeness::Shorter,
-        () => Likeness::Different,
-    })
+    if tail.len() < mark.tail.length {
+        return Ok(Likeness::Shorter);
+    }
+    let start = mark.prefix.as_ref().unwrap_or(&mark.head);
+    let is_copy = mark.tail.is_of(&tail) && start.is_of(&first_bytes(file, path, start.length)?);
+    Ok(if is_copy { Likeness::Copy } else { Likeness::Different })
 }
 
 /// Returns a decompressing reader from the start of the file. Each reader has its own position.

@@ -1,8 +1,7 @@
 //! File identity and read positions.
 //!
-//! A copy is recognised by its first 256 bytes and the 4 KiB before the read position; for shorter logs the names must
-//! match too. A matching file that was replaced, or rewritten before the node saw it empty, is therefore read from the
-//! old position. A shorter rotated file that starts like a truncated log counts as an incomplete copy of it.
+//! A copy is recognised by its [prefix](super::prefix) and the 4 KiB before the read position; for very short logs the
+//! names must match too. A shorter rotated file that starts like a truncated log counts as an incomplete copy of it.
 
 use std::fs::{File, Metadata};
 use std::io;
@@ -63,6 +62,8 @@ pub(super) struct Mark {
     pub(super) head: Print,
     /// Length and hash of the bytes before `at`; empty for a compressed file.
     pub(super) tail: Print,
+    /// Length and hash of what was read of an uncompressed text. Releases up to `375b0c6` did not record it.
+    pub(super) prefix: Option<Print>,
     /// When the file was last found, in seconds since 1970.
     pub(super) seen: i64,
     /// Lines before `at` that belong to incomplete events.
@@ -79,7 +80,16 @@ pub(super) struct Print {
 
 impl Print {
     pub(super) fn of(bytes: &[u8]) -> Print {
-        Print { length: bytes.len(), hash: blake3::hash(bytes).to_hex()[..32].to_owned() }
+        Print::of_hashed(blake3::Hasher::new().update(bytes))
+    }
+
+    pub(super) fn of_hashed(hasher: &blake3::Hasher) -> Print {
+        Print { length: hasher.count() as usize, hash: hasher.finalize().to_hex()[..32].to_owned() }
+    }
+
+    /// Returns whether the file starts with these bytes.
+    pub(super) fn begins(&self, file: &File) -> io::Result<bool> {
+        Ok(self.is_of(&bytes(file, 0, self.length)?))
     }
 
     pub(super) fn is_of(&self, bytes: &[u8]) -> bool {
@@ -92,7 +102,7 @@ impl Mark {
     pub(super) fn of(file: &File, id: FileId, path: String, at: u64, packed: bool, now: i64) -> io::Result<Mark> {
         let head = Print::of(&bytes(file, 0, HEAD_BYTES)?);
         let tail = Print::of(&if packed { Vec::new() } else { tail(file, at)? });
-        Ok(Mark { id, path, at, packed, done: false, head, tail, seen: now, waiting: Vec::new() })
+        Ok(Mark { id, path, at, packed, done: false, head, tail, prefix: None, seen: now, waiting: Vec::new() })
     }
 
     /// Creates a mark that skips the file's existing content.
@@ -105,7 +115,12 @@ impl Mark {
 
     /// Returns whether `file` is the marked file and still has the content that was read.
     pub(super) fn is_of(&self, file: &File) -> io::Result<bool> {
-        if !self.head.is_of(&bytes(file, 0, self.head.length)?) {
+        Ok(self.fits_ends_of(file)? && self.prefix.as_ref().map_or(Ok(true), |prefix| prefix.begins(file))?)
+    }
+
+    /// Like [`Mark::is_of`], but reads only a few bytes, which show a truncation.
+    pub(super) fn fits_ends_of(&self, file: &File) -> io::Result<bool> {
+        if !self.head.begins(file)? {
             return Ok(false);
         }
         Ok(self.packed || self.tail.is_of(&bytes(file, self.at - self.tail.length as u64, self.tail.length)?))

@@ -17,6 +17,7 @@
 //! unterminated last line becomes an event when its file is rotated or removed. Leading NUL bytes are skipped: they
 //! appear after truncation if the writer did not open its log in append mode.
 
+mod arrivals;
 mod find;
 mod follow;
 mod input;
@@ -26,6 +27,7 @@ mod names;
 mod open;
 mod origin;
 mod positions;
+mod prefix;
 mod reading;
 mod scan;
 
@@ -42,6 +44,7 @@ use crate::batcher::Batcher;
 use crate::control::Job;
 use crate::error::SourceError;
 use crate::kubernetes::Pods;
+use arrivals::Arrivals;
 use follow::{Follow, Predecessor};
 use mark::FileId;
 use positions::Positions;
@@ -51,6 +54,8 @@ use scan::Seen;
 const POLL: Duration = Duration::from_millis(150);
 /// Interval between scans for new files.
 const SCAN: Duration = Duration::from_secs(2);
+/// A new file brings the next scan forward, but scans take at most one part in this many of the time.
+const SCAN_SHARE: u32 = 20;
 /// Idle time after which a file that no longer matches is closed. One that was only renamed is found again when it
 /// grows.
 const GONE_AFTER: Duration = Duration::from_secs(10);
@@ -95,6 +100,7 @@ struct Watcher {
     runtime: Handle,
     positions: Positions,
     open: BTreeMap<FileId, Follow>,
+    arrivals: Arrivals,
     /// The source's share of the file descriptors.
     open_max: Arc<AtomicUsize>,
     /// The first file for which the last scan had no descriptor. The next scan starts with it.
@@ -124,6 +130,7 @@ impl Watcher {
             runtime: Handle::current(),
             positions,
             open: BTreeMap::new(),
+            arrivals: Arrivals::new(),
             open_max,
             next_to_open: None,
             problems: Vec::new(),
@@ -140,8 +147,11 @@ impl Watcher {
 
     fn run(mut self) {
         let mut scan = self.now();
+        let mut early_scan = scan;
         while !self.job.is_stopping() {
-            if self.job.changed() {
+            let has_new_settings = self.job.changed();
+            self.positions.sync_date_order(&self.job.source().decoder_config.dates);
+            if has_new_settings {
                 self.open.values_mut().for_each(|follow| follow.follow(&self.job, &mut self.gather));
             }
             let busy = self.read();
@@ -149,9 +159,13 @@ impl Watcher {
                 break;
             }
             self.hand_over();
+            self.report_missed_files();
+            let is_due = scan <= self.now() || early_scan <= self.now() && self.arrivals.call_for_scan();
             // A copy is recognised by the content that its original lost, so truncation must be noticed first.
-            if scan <= self.now() || self.open.values().any(Follow::is_truncated) {
+            if is_due || self.open.values().any(Follow::is_truncated) {
+                let began = self.now();
                 self.scan();
+                early_scan = began + (self.now() - began) * SCAN_SHARE;
                 scan = self.now() + if self.next_to_open.is_some() { CROWDED_SCAN } else { SCAN };
                 continue;
             }
@@ -167,6 +181,14 @@ impl Watcher {
         self.keep();
         self.save();
         self.job.counts().set_unread_paths(None);
+    }
+
+    fn report_missed_files(&mut self) {
+        for path in self.arrivals.take_missed(&self.job.source().spec.paths) {
+            if self.open.values().all(|follow| follow.path() != path) {
+                self.job.note(&format!("{path} was deleted before anything was read from it"));
+            }
+        }
     }
 
     /// Reads chunks from each file in turn for one round. Returns whether there may be more data.
@@ -283,6 +305,7 @@ impl Watcher {
 
     fn save(&mut self) {
         self.saved = self.now();
+        self.positions.sync_date_order(&self.job.source().decoder_config.dates);
         if let Err(error) = self.positions.save() {
             self.job.note(&format!("cannot save file positions: {error}"));
         }

@@ -10,6 +10,7 @@ use super::find::FoundFile;
 use super::input::{self, Likeness};
 use super::mark::{FileId, Mark, TAIL_BYTES, bytes};
 use super::positions::Positions;
+use super::prefix::Prefix;
 use super::reading::Span;
 use crate::open_confined;
 
@@ -135,15 +136,17 @@ fn copied_of_present(file: &File, finding: &OpenContext<'_>, positions: &Positio
         let Some(Ok(original)) = (finding.name_of)(mark.id).map(|path| open(&path, finding.confinement)) else {
             continue;
         };
-        if !mark.is_of(&original)? {
-            return Ok(Copied::Present);
-        }
         let (is_copy, is_read) = if *outside && input::is_packed(path) {
             let likeness = input::compare(file, path, &mark)?;
             (!matches!(likeness, Likeness::Different), matches!(likeness, Likeness::Shorter))
         } else {
-            (bytes(&original, from, tail.len())? == tail, size <= mark.at)
+            let start = |file| Prefix::default().up_to(file, size);
+            (bytes(&original, from, tail.len())? == tail && start(&original)? == start(file)?, size <= mark.at)
         };
+        // Checked last, since the original may have been truncated during the comparison.
+        if !mark.fits_ends_of(&original)? {
+            return Ok(Copied::Present);
+        }
         if is_copy {
             return Ok(if is_read && !finding.grows { Copied::Read } else { Copied::Present });
         }

@@ -6,6 +6,7 @@ use std::io::{self};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
+use vigil_ingest::{DateOrder, Dates};
 use vigil_os::Durability;
 
 use super::find::{self, FoundFile};
@@ -29,10 +30,12 @@ pub(super) struct Positions {
     held_back: BTreeMap<FileId, (Mark, FileId)>,
     /// The globs that found the files.
     globs: Vec<String>,
+    /// Whether the files have last shown the day before the month.
+    day_first: Option<bool>,
     dirty: bool,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 struct Saved {
     globs: Vec<String>,
     files: Vec<Mark>,
@@ -40,6 +43,7 @@ struct Saved {
     /// Absent in state written by version 0.1.
     #[serde(default)]
     logs: Option<Logs>,
+    day_first: Option<bool>,
 }
 
 impl Saved {
@@ -62,16 +66,23 @@ impl Positions {
         let mut saved = match fs::read(&path) {
             Ok(bytes) => serde_json::from_slice(&bytes)
                 .map_err(|source| SourceError::DamagedState { path: path.clone(), source })?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                Saved { globs: Vec::new(), files: Vec::new(), truncated: Vec::new(), logs: None }
-            }
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Saved::default(),
             Err(source) => return Err(SourceError::State { path, source }),
         };
         let logs = saved.logs.take().unwrap_or_else(|| saved.logs());
         let known = saved.files.into_iter().map(|mark| (mark.id, mark)).collect();
         let truncated = saved.truncated;
         let held_back = BTreeMap::new();
-        Ok(Positions { path, known, truncated, logs, held_back, globs: saved.globs, dirty: false })
+        Ok(Positions {
+            path,
+            known,
+            truncated,
+            logs,
+            held_back,
+            globs: saved.globs,
+            day_first: saved.day_first,
+            dirty: false,
+        })
     }
 
     /// Returns whether the source last ran with these globs.
@@ -85,6 +96,19 @@ impl Positions {
             self.dirty = true;
             self.globs = globs.to_vec();
             self.logs.retain(|path| find::names(globs, path));
+        }
+    }
+
+    /// Records the order of day and month that the source has learned, or restores it after a restart or a reload.
+    pub(super) fn sync_date_order(&mut self, dates: &Dates) {
+        let Dates::Remembered(shared) = dates else { return };
+        match (shared.get(), self.day_first) {
+            (Some(learned), saved) => {
+                self.day_first = Some(learned == DateOrder::Day);
+                self.dirty |= self.day_first != saved;
+            }
+            (None, Some(day_first)) => shared.set(if day_first { DateOrder::Day } else { DateOrder::Month }),
+            (None, None) => {}
         }
     }
 
@@ -229,6 +253,7 @@ impl Positions {
             files: self.known.values().map(|mark| self.written(mark)).cloned().collect(),
             truncated: self.truncated.clone(),
             logs: Some(self.logs.clone()),
+            day_first: self.day_first,
         };
         vigil_os::replace(&self.path, &serde_json::to_vec(&saved)?, vigil_os::ORDINARY, Durability::Durable)?;
         self.dirty = false;

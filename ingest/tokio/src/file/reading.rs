@@ -289,8 +289,7 @@ impl Reading {
 
     /// Returns whether every whole line of a table has become an event, so that [`Reading::continue_table`] can resume.
     fn is_between_rows(&self) -> bool {
-        let is_table = self.decoder.format() == Format::Csv && !self.is_utf16();
-        is_table && self.decoder.held().is_some_and(|lines| lines.is_empty())
+        self.decoder.format() == Format::Csv && self.decoder.held().is_some_and(|lines| lines.is_empty())
     }
 
     /// Emits events that were waiting for a continuation, after an idle period.

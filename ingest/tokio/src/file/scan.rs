@@ -39,6 +39,7 @@ impl Watcher {
     /// Scans for files and opens those with new data.
     pub(super) fn scan(&mut self) {
         let globs = self.job.source().spec.paths.clone();
+        self.arrivals.watch(&globs);
         let Matches { mut found, problems, unmatched } = find::files(&globs);
         problems.iter().for_each(|problem| self.job.note(problem));
         self.problems = [problems, unmatched].concat();

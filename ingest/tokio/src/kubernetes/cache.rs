@@ -1,7 +1,7 @@
 //! Caches the details of pods, and fetches them on a thread of its own.
 //!
 //! The reader never blocks here. A new pod's file waits briefly for its labels while other files are read. After that
-//! it is read without them, and they are added to later events once they arrive.
+//! its events are marked as lacking them, until they arrive.
 
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
@@ -9,13 +9,11 @@ use std::time::{Duration, Instant};
 
 use vigil_model::{Backoff, Cause};
 
-use super::{Fields, Pod, PodApi, PodDetails};
+use super::{Fields, Pod, PodApi, PodDetails, missing_labels};
 use crate::control::Job;
 use crate::limits::{POD_LABELS_MAX, PODS_KEPT_MAX};
 
-/// How long a new pod's file waits while the API server answers nothing.
-const SILENCE_MAX: Duration = Duration::from_secs(3);
-/// How long it waits while the API server answers for other pods, as after a start on a busy machine.
+/// How long a new pod's file waits for the API server. It is open by then, so waiting loses nothing.
 const WAIT_MAX: Duration = Duration::from_secs(20);
 /// Age at which details are fetched again, since labels can change.
 const REFRESH_AFTER: Duration = Duration::from_secs(300);
@@ -29,7 +27,6 @@ pub(crate) struct Pods {
     known: BTreeMap<Pod, Entry>,
     requests: SyncSender<Pod>,
     answers: Receiver<Answer>,
-    last_success: Option<Instant>,
 }
 
 struct Entry {
@@ -46,7 +43,7 @@ struct Entry {
 pub(crate) enum Lookup {
     /// Its details are expected shortly.
     Pending,
-    /// The fields from the API server; none if it has not answered.
+    /// The fields from the API server, or the mark of their absence.
     Known(Fields),
 }
 
@@ -63,7 +60,7 @@ impl Pods {
                 }
             }
         })?;
-        Ok(Pods { known: BTreeMap::new(), requests, answers, last_success: None })
+        Ok(Pods { known: BTreeMap::new(), requests, answers })
     }
 
     /// Returns what is known about a pod, and asks the API server if that is due.
@@ -82,8 +79,7 @@ impl Pods {
             entry.ask_at = None;
         }
         if let Some(since) = entry.waiting_since {
-            let silent_since = self.last_success.map_or(since, |success| success.max(since));
-            if now - silent_since < SILENCE_MAX && now - since < WAIT_MAX {
+            if now - since < WAIT_MAX {
                 return Lookup::Pending;
             }
             entry.waiting_since = None;
@@ -95,7 +91,7 @@ impl Pods {
     /// Stores an answer. After a failure, or once the pod is deleted, its last known details stay.
     fn take_answer(&mut self, (pod, result): Answer, job: &Job, now: Instant) {
         let Some(entry) = self.known.get_mut(&pod) else { return };
-        entry.waiting_since = None;
+        let is_first = entry.waiting_since.take().is_some();
         match result {
             Ok(Some(mut details)) => {
                 if details.labels.len() > POD_LABELS_MAX {
@@ -105,12 +101,13 @@ impl Pods {
                 entry.fields = details.into_fields();
                 entry.ask_at = Some(now + REFRESH_AFTER);
                 entry.backoff.reset();
-                self.last_success = Some(now);
             }
             // Ask again, because a static pod appears in the API only after it has started.
             Ok(None) => {
+                if is_first {
+                    job.note(&format!("no labels for pod {pod}: the Kubernetes API server does not know it"));
+                }
                 entry.retry_later(now);
-                self.last_success = Some(now);
             }
             Err(why) => {
                 job.note(&format!("cannot get the labels of pod {pod}: {why}"));
@@ -132,7 +129,7 @@ impl Pods {
 
 impl Entry {
     fn new(now: Instant) -> Entry {
-        Entry { waiting_since: Some(now), fields: Fields::default(), ask_at: Some(now), backoff: RETRY, used: now }
+        Entry { waiting_since: Some(now), fields: missing_labels(), ask_at: Some(now), backoff: RETRY, used: now }
     }
 
     fn retry_later(&mut self, now: Instant) {

@@ -17,6 +17,11 @@ pub(crate) const API_FIELD_PREFIXES: [&str; 2] = [NODE_FIELD, LABEL_PREFIX];
 /// Fields that are added to every event of a file.
 pub(crate) type Fields = Arc<[(String, String)]>;
 
+/// Returns the field that marks the events of a pod whose labels are unknown, so that filters can include them.
+fn missing_labels() -> Fields {
+    Arc::new([("k8s.pod.labels_missing".to_owned(), "true".to_owned())])
+}
+
 /// Identifies a pod. Its parts contain only characters that are safe in a URL's path.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Pod {

@@ -4,6 +4,7 @@ mod busy;
 mod file;
 mod forward;
 mod paths;
+mod reports;
 mod rotation;
 mod senders;
 mod tcp;

@@ -1,9 +1,9 @@
 <!-- Form fields for a role and the events that it is limited to. -->
 <script lang="ts">
+  import MatchCount from '$lib/search/MatchCount.svelte';
   import { Checkbox, Field } from '$lib/ui';
   import Choices from './Choices.svelte';
   import { ROLES, takesScope, type GrantDraft } from './grant';
-  import MatchCount from './MatchCount.svelte';
 
   /** `none` describes what having no role means; without it, a role is required. */
   let { draft = $bindable(), none }: { draft: GrantDraft; none?: string } = $props();

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { api } from '$lib/api';
   import { action } from '$lib/api/resource.svelte';
+  import MatchCount from '$lib/search/MatchCount.svelte';
   import { Dialog, Field, toast } from '$lib/ui';
   import { bounds, emptySelection } from './selection';
   import SelectionFields from './SelectionFields.svelte';
@@ -42,6 +43,7 @@
     required
   />
   <SelectionFields bind:selection error={filterError} hint="A VQL filter. Leave it empty to hold every event." />
+  <MatchCount filter={['', 'logs'].includes(selection.class) ? selection.filter : ''} />
   <Field
     label="Reason"
     bind:value={reason}

@@ -33,8 +33,8 @@ pub(crate) struct Entry<'a> {
     /// Nanoseconds since 1970.
     pub(crate) time: i64,
     pub(crate) line: &'a str,
-    /// Whether `line` was pushed by a client. Only then do stages report errors: other events are usually parsed
-    /// already, so `| json` would see a plain message.
+    /// Whether `line` was pushed by a client. Only then do stages report all errors. Other events are
+    /// usually parsed already, so `| json` would fail on a plain message.
     pub(crate) has_raw_line: bool,
     /// Whether a parser has set [`ERROR`].
     pub(crate) parser_failed: bool,
@@ -90,8 +90,12 @@ impl<'a> Entry<'a> {
     /// Reports that a stage failed on this line.
     pub(crate) fn fail(&mut self, kind: &'static str, details: &'a str) {
         if self.has_raw_line {
-            self.set(ERROR, kind, Category::Parsed);
-            self.set(ERROR_DETAILS, details, Category::Parsed);
+            self.set_error(kind, details);
         }
+    }
+
+    pub(crate) fn set_error(&mut self, kind: &'static str, details: &'a str) {
+        self.set(ERROR, kind, Category::Parsed);
+        self.set(ERROR_DETAILS, details, Category::Parsed);
     }
 }

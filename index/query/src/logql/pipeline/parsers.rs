@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::ops::ControlFlow;
 
-use super::entry::{Category, EXTRACTED};
+use super::entry::{Category, ERROR, EXTRACTED};
 use super::stages::Run;
 use super::{json, logfmt};
 use crate::logql::ast::{Assignment, PathPart, PatternPart};
@@ -21,18 +21,24 @@ impl<'a> Run<'a, '_> {
             return ControlFlow::Continue(());
         };
         if self.entry.category(&name) != Some(Category::Parsed) {
-            self.entry.set(self.kept(name), self.kept(value()), Category::Parsed);
+            self.set_parsed(name, value());
         }
         if self.is_complete() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    }
+
+    /// Skips a value that merely repeats the field which ingest has parsed from the same line.
+    fn set_parsed(&mut self, name: Cow<'a, str>, value: Cow<'a, str>) {
+        let field = name.strip_suffix(EXTRACTED).filter(|_| !self.entry.has_raw_line && !self.pipeline.names(&name));
+        if field.is_none_or(|field| self.entry.get(field) != Some(&value)) {
+            self.entry.set(self.kept(name), self.kept(value), Category::Parsed);
+        }
     }
 
     /// Returns the name to use for a parsed value. Fields of the event are never overwritten.
     fn free_name(&self, name: Cow<'a, str>) -> Option<Cow<'a, str>> {
         match self.entry.category(&name) {
             _ if name.is_empty() => None,
-            Some(Category::Stream | Category::Metadata) => {
-                self.entry.has_raw_line.then(|| format!("{name}{EXTRACTED}").into())
-            }
+            Some(Category::Stream | Category::Metadata) => Some(format!("{name}{EXTRACTED}").into()),
             Some(Category::Parsed | Category::Alias) | None => Some(name),
         }
     }
@@ -44,14 +50,15 @@ impl<'a> Run<'a, '_> {
             _ => self.free_name(label.into()),
         };
         if let Some(name) = name {
-            self.entry.set(self.kept(name), self.kept(value.unwrap_or_default()), Category::Parsed);
+            self.set_parsed(name, value.unwrap_or_default());
         }
     }
 
     fn parser_failed(&mut self, kind: &'static str, details: Cow<'a, str>) {
-        if self.entry.has_raw_line {
+        let is_broken_json = || kind == JSON_ERROR && self.entry.line.starts_with("{\"") && self.pipeline.names(ERROR);
+        if self.entry.has_raw_line || is_broken_json() {
             self.entry.parser_failed = true;
-            self.entry.fail(kind, self.kept(details));
+            self.entry.set_error(kind, self.kept(details));
         }
     }
 

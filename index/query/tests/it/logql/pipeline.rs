@@ -92,6 +92,6 @@ fn a_pushed_line_has_its_own_labels_and_no_others() {
 fn other_events_keep_their_fields_and_get_no_errors() {
     let event = Event([("message", "n=2 words"), ("n", "1"), ("severity", "warn"), ("took", "slow")].into());
     let line = event.answer(r#"{n="1"} | json | logfmt | __error__="" | level="warn""#).expect("it passes");
-    assert_eq!((line.parsed.len(), line.metadata["n"].as_str()), (0, "1"));
+    assert_eq!((line.parsed["n_extracted"].as_str(), line.metadata["n"].as_str()), ("2", "1"));
     assert_eq!(event.answer("{} | json | took > 1s"), None);
 }

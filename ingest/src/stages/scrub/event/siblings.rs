@@ -1,5 +1,6 @@
 //! Finds fields that are secret, or are not, because of a sibling field.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
@@ -8,11 +9,11 @@ use vigil_model::RecordBuilder;
 use super::edit::{Edit, text};
 use super::value::Sequence;
 use super::{Edits, audit};
-use crate::stages::scrub::finding::Kind;
+use crate::stages::scrub::finding::{Cut, Kind};
 use crate::stages::scrub::judge::{ValueContext, is_secret};
 use crate::stages::scrub::names::{NameClass, is_label, is_labelled_by, is_value_key, last_word};
 use crate::stages::scrub::scrubber::Scrubber;
-use crate::stages::scrub::{aws, private_key};
+use crate::stages::scrub::{aws, card, private_key};
 
 /// The longest word in the name of a Kubernetes object, and the longest generated suffix.
 const WORD_BYTES_MAX: usize = 20;
@@ -124,6 +125,27 @@ impl Scrubber {
             edits.extend(edit.map(|edit| (n, edit)));
         }
     }
+}
+
+/// Digits that one field declares to be an id are no card number in the text of another, unless that speaks of cards.
+pub(super) fn spare_ids(fields: &RecordBuilder, edits: &mut Edits) {
+    let ids: LazyCell<BTreeSet<Vec<u8>>, _> = LazyCell::new(|| {
+        let values = fields.iter().map(|(name, value)| (name.as_bytes(), text(&value).to_vec()));
+        let is_id = |name, value: &[u8]| card::whole(value).is_some_and(|cut| card::is_named_as_id(&cut, name, value));
+        values.filter(|(name, value)| is_id(name, value)).map(|(_, value)| value).collect()
+    });
+    edits.retain(|n, edit| {
+        let (Edit::Cuts(cuts), Some(text)) = (edit, fields.nth_text(*n)) else { return true };
+        let is_id =
+            |cut: &Cut| cut.kind == Kind::Card && cut.span().len() < text.len() && ids.contains(&text[cut.span()]);
+        if cuts.iter().any(is_id)
+            && !card::is_mentioned(text)
+            && !fields.names().nth(*n).is_some_and(card::is_mentioned)
+        {
+            cuts.retain(|cut| !is_id(cut));
+        }
+        !cuts.is_empty()
+    });
 }
 
 /// Returns the edit that a clue implies for a sibling. `key` is relative to the clue's parent.

@@ -43,11 +43,20 @@ impl Identity {
         };
         let node = NodeId(key.verifying_key().to_bytes());
         let home = Home::load(dir, node)?;
-        let log = LogId { node, epoch: Epoch(random()?) };
+        let log = LogId { node, epoch: new_epoch()? };
         let instance = u64::from_le_bytes(random()?);
         let name = remember_name(dir, name, &node)?;
         Ok(Identity { key, name, home, log, instance, new })
     }
+}
+
+/// Events with equal times are ordered by their ids, so an epoch begins with the time at which it starts. The two
+/// bytes before that put it after the wholly random epochs of earlier releases.
+fn new_epoch() -> Result<Epoch, RunError> {
+    let mut epoch: [u8; 16] = random()?;
+    epoch[..8].copy_from_slice(&crate::base::clock::now().millis().to_be_bytes());
+    epoch[..2].fill(0xff);
+    Ok(Epoch(epoch))
 }
 
 /// Renames the key and cluster files, so that the next start is a new node on the same data.

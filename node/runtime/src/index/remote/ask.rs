@@ -141,11 +141,17 @@ impl Remote {
         let control = self.members.snapshot();
         let others = control.active_members().filter(|member| **member != me && self.is_reachable(member));
         let mut members: Vec<NodeId> = others.copied().collect();
+        let older = self.older_members();
         members.sort_by_cached_key(|member| {
             let distance = self.rows.tracker.seen(member).rtt_us.unwrap_or(0) / RTT_STEP_US;
-            (self.hints.is_suspect(member), distance, *member < me)
+            (self.hints.is_suspect(member), older.contains(member), distance, *member < me)
         });
         members
+    }
+
+    /// Returns the members that follow no path into a list, and so are asked after the others.
+    pub(crate) fn older_members(&self) -> Vec<NodeId> {
+        self.rows.members_with_literal_filters()
     }
 
     pub(super) fn is_reachable(&self, member: &NodeId) -> bool {

@@ -145,6 +145,33 @@ impl<'a> Spread<'a> {
         resolved: &Resolved,
         options: &Options,
     ) -> Result<Result<Answer, QueryPanicked>, QueryError> {
+        let mut outcome = self.gather(snapshot, resolved, options)?;
+        if let Ok(answer) = &mut outcome
+            && let Some(older) = self.older_holder().filter(|_| self.inventory.class != Class::Metrics)
+            && let Some(probe) = resolved.unfollowed_events()
+            && let Ok(misread) = self.gather(snapshot, &probe, &Options { limit: 1, cursor: None, ..*options })?
+            && !misread.rows.is_empty()
+        {
+            answer
+                .mark_partial(format!("{older} holds some of the events, and its release follows no path into a list"));
+        }
+        Ok(outcome)
+    }
+
+    /// Returns the name of a member of an earlier release that has answered.
+    fn older_holder(&self) -> Option<String> {
+        let older = self.queries.remote.older_members();
+        let report = self.report.lock();
+        let holder = report.as_ref()?.members.iter().find(|member| older.contains(member))?;
+        Some(self.queries.members.name(holder))
+    }
+
+    fn gather(
+        &self,
+        snapshot: &Snapshot<'_>,
+        resolved: &Resolved,
+        options: &Options,
+    ) -> Result<Result<Answer, QueryPanicked>, QueryError> {
         let mut attempts_left = READ_ATTEMPTS;
         loop {
             attempts_left -= 1;

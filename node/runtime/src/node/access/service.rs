@@ -119,6 +119,10 @@ impl TokenBackend for AccessService {
         self.tokens.any()
     }
 
+    fn member_with_literal_filters(&self) -> Option<String> {
+        self.tokens.rows.members_with_literal_filters().first().map(|member| self.tokens.members.name(member))
+    }
+
     fn filter_to_store(&self, written: &str) -> Result<String, ClusterFailure> {
         self.tokens.filter_to_store(written)
     }

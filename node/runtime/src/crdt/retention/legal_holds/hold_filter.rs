@@ -9,7 +9,7 @@ use vigil_crdt::LogStore;
 use vigil_crdt::control::{Control, Hold, Holds, Op};
 use vigil_crdt::limits::HOLD_FILTER_BYTES_MAX;
 use vigil_model::{Class, ClassSet, HoldId, NodeId, RequestId, Timestamp};
-use vigil_query::common::{SEARCH_MARK, portable_text};
+use vigil_query::common::{Effect, SEARCH_MARK, guarded, portable_text};
 use vigil_query::limits::QUERY_BYTES_MAX;
 use vigil_query::parse_stored;
 
@@ -37,6 +37,7 @@ pub(crate) fn to_store(written: &str, clear_text: bool, now: Timestamp) -> Resul
         let filter = portable_text(&bound, bytes_max.saturating_sub(comment.len()));
         comment + &filter
     };
+    let text = guarded(text, &bound, Effect::Keeps);
     if text.len() > bytes_max {
         return Err(invalid(
             "the filter is too long in its stored form",

@@ -14,6 +14,7 @@ use vigil_ingest::scrub::REDACTED;
 use vigil_ingest::{Batch, Decoder, Pipeline};
 use vigil_model::Class;
 
+use super::state::SAMPLING;
 use super::{Job, sensor};
 use crate::base::clock;
 use crate::base::clock::{Instant, Ticker};
@@ -205,7 +206,8 @@ impl Events {
         own.extend(self.watchers.iter().flat_map(Watchers::gaps));
         own.extend(self.losses.iter().filter_map(|((subject, cause), (count, _))| cause.gap(*subject, *count)));
         let own = own.into_iter().map(|gap| HostGap { detail: gap.detail, fix: gap.fix.or_else(|| advice.clone()) });
-        let gaps = own.chain(self.sensor_gaps()).collect();
+        let sampling = self.collects(Subject::Connections).then(|| HostGap { detail: SAMPLING.to_owned(), fix: None });
+        let gaps = own.chain(self.sensor_gaps()).chain(sampling).collect();
         self.job.node.state.publish(HostStatus { source: self.job.source().spec.name.clone(), sensor, gaps });
     }
 

@@ -6,6 +6,10 @@ use parking_lot::Mutex;
 use vigil_backend::{HostStatus, Metrics, SensorState, Status};
 use vigil_host::{Gap, Loss};
 
+/// The gap that no set-up closes. The metric leaves it out, so that an alert on that can end.
+pub(super) const SAMPLING: &str =
+    "connections between two looks and inside containers are not seen; a source of network flows has them";
+
 #[derive(Default)]
 pub(crate) struct HostState {
     /// `None` without such a source.
@@ -49,7 +53,8 @@ impl HostState {
         let Some(status) = self.status.lock().clone() else { return };
         let is_connected = status.sensor == SensorState::Connected;
         metrics.gauge("vigil_host_sensor_connected", "1 while vigil-sensor delivers the host's events.", is_connected);
-        metrics.gauge("vigil_host_gaps", "Things on the host that the input cannot see.", status.gaps.len());
+        let gaps = status.gaps.iter().filter(|gap| gap.detail != SAMPLING).count();
+        metrics.gauge("vigil_host_gaps", "Things on the host that the input cannot see.", gaps);
         let help = "Events of the host that were lost, or lack their command line or hash, by cause.";
         for cause in Loss::ALL {
             let count = self.lost.lock().get(&cause).copied().unwrap_or(0);

@@ -3,7 +3,7 @@
   import { resource } from '$lib/api/resource.svelte';
   import { plural } from '$lib/format';
   import { debounced } from '$lib/incidents/debounced.svelte';
-  import { runQuery } from '$lib/search/query';
+  import { runQuery } from './query';
 
   let { filter }: { filter: string } = $props();
 
