@@ -44,7 +44,7 @@ fn cases(count: usize) -> Vec<Case> {
 }
 
 fn values<'r>(rows: impl IntoIterator<Item = &'r Value>, name: &str) -> BTreeSet<String> {
-    rows.into_iter().map(|row| row[name].to_string()).collect()
+    rows.into_iter().map(|row| row[name].to_string().replace('"', "")).collect()
 }
 
 #[test]
@@ -89,7 +89,10 @@ fn rules_subscriptions_and_forwarders_agree_with_searches() {
         for (n, (_, selection)) in TESTS.iter().enumerate() {
             detection[format!("test{n}")] = serde_json::from_str(selection).unwrap();
         }
-        rules.push(json!({"id": format!("own{n}"), "title": "own", "query": filter}).to_string());
+        let window_rule = json!({
+            "id": format!("own{n}"), "title": "own", "query": filter, "group-by": "n", "window": "1h", "when": "count > 0"
+        });
+        rules.push(window_rule.to_string());
         rules.push(
             json!({"id": format!("sigma{n}"), "title": "sigma", "logsource": {}, "detection": detection}).to_string(),
         );
@@ -98,18 +101,14 @@ fn rules_subscriptions_and_forwarders_agree_with_searches() {
     let site = &cluster.sites[0];
     let rules: Vec<Value> = rules.iter().map(|text| json!({"name": "rule", "text": text})).collect();
     let (status, answer) = site.post("/v1/rules", &json!({"rules": rules, "activate": true}).to_string());
-    assert_eq!(status, 200, "{answer}");
+    assert_eq!((status, answer["stored"].as_array().map(Vec::len)), (200, Some(rules.len())), "{answer}");
     site.client().ingest(&events());
     for (n, (Case { filter, .. }, receiver)) in cases.iter().enumerate() {
         let rows = site.client().rows(filter);
-        for rule in [format!("own{n}"), format!("sigma{n}")] {
-            site.wait_for(
-                &format!("{rule}: {filter}"),
-                |site| found_by(site, &rule),
-                |ids| *ids == values(&rows, "_id"),
-            );
-        }
+        let findings = |site: &Site| found_by(site, &format!("sigma{n}"));
+        site.wait_for(&format!("Sigma: {filter}"), findings, |ids| *ids == values(&rows, "_id"));
         let searched = values(&rows, "n");
+        site.wait_for(&format!("window: {filter}"), |site| groups_of(site, &format!("own{n}")), |it| *it == searched);
         let forwarded = |_: &Site| values(receiver.got().iter().map(|body| &body["event"]), "n");
         site.wait_for(&format!("forwarder: {filter}"), forwarded, |forwarded| *forwarded == searched);
         if !searched.is_empty() {
@@ -122,6 +121,11 @@ fn found_by(site: &Site, rule: &str) -> BTreeSet<String> {
     let query = format!("rule.id:={rule} finding.event:*");
     let answer = site.client().get("/v1/query", &[("q", &query), ("class", "findings")]).expect("reachable").json();
     values(answer["rows"].as_array().expect("rows"), "finding.event")
+}
+
+fn groups_of(site: &Site, rule: &str) -> BTreeSet<String> {
+    let answer = site.client().get("/v1/incidents", &[("rule", rule), ("limit", "1000")]).expect("reachable").json();
+    values(answer["incidents"].as_array().expect("a list").iter().map(|incident| &incident["labels"]), "n")
 }
 
 fn subscribed(site: &Site, n: usize, filter: &str, limit: usize) -> BTreeSet<String> {
