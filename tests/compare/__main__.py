@@ -1,4 +1,4 @@
-"""Measures Vigil beside VictoriaLogs on logs as a Kubernetes cluster and Windows machines write them.
+"""Measures Vigil beside VictoriaLogs on the logs of a Kubernetes cluster, of Windows machines, or of random shapes.
 
 The exit code is 1 if an answer differs. docs/performance.md describes the method and the data folder.
 """
@@ -13,7 +13,7 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-from data_sets import DATA_SETS
+from data_sets import DATA_SETS, of_shape
 from measure import measure_ingest, measure_queries, measure_requests, measure_restart
 from servers import Servers, VictoriaLogs, Vigil
 
@@ -23,14 +23,17 @@ def main() -> int:
     parser.add_argument("vigil", type=os.path.abspath)
     parser.add_argument("victorialogs", type=os.path.abspath)
     parser.add_argument("events", type=int, nargs="?", default=2_000_000)
-    parser.add_argument("--data", type=Path, required=True, help="the folder with the samples")
+    parser.add_argument("--data", type=Path, default=Path(), help="the folder with the samples")
     parser.add_argument("--no-streams", action="store_true", help="name no stream fields to Vigil")
     parser.add_argument("--work", type=Path, help="keep the files here; its events can be reused for six days")
     parser.add_argument("--port", type=int, default=21200, help="the first of four ports")
     parser.add_argument("--parts", default="cluster,windows,requests")
+    parser.add_argument("--shapes", type=int, nargs="+", default=[], metavar="SEED", help="these instead of the parts")
     parser.add_argument("--only", default="", help="only the queries whose name matches this regular expression")
     options = parser.parse_args()
-    if not (options.data / "loghub").is_dir():
+    if options.shapes:
+        options.parts = ""
+    elif not (options.data / "loghub").is_dir():
         parser.error(f"{options.data} has no loghub/: name the data folder with --data")
 
     all_agree = True
@@ -46,13 +49,14 @@ def main() -> int:
             ):
                 yield vigil, victoria
 
-        for data_set in DATA_SETS:
-            if data_set.name in options.parts:
-                path, end = data_set.file(options)
-                queries = [query for query in data_set.queries(end) if re.search(options.only, query.name)]
-                with both(data_set.name) as servers:
-                    size = measure_ingest(servers, data_set, path, with_streams=not options.no_streams)
-                    all_agree &= measure_queries(servers, queries)
+        named = [data_set for data_set in DATA_SETS if data_set.name in options.parts]
+        for data_set in [*named, *map(of_shape, options.shapes)]:
+            path, end = data_set.file(options)
+            queries = [query for query in data_set.queries(end) if re.search(options.only, query.name)]
+            with both(data_set.name) as servers:
+                size = measure_ingest(servers, data_set, path, with_streams=not options.no_streams)
+                all_agree &= measure_queries(servers, queries)
+                if data_set in named:
                     measure_restart(servers, size)
         if "requests" in options.parts and not shutil.which("wrk"):
             print("\nwrk is not installed, so requests were not measured")

@@ -8,6 +8,8 @@ from pathlib import Path
 
 from events import Cluster, windows_events
 from queries import Query, cluster_queries, windows_queries
+from shape_queries import shape_queries
+from shapes import Shape
 
 
 @dataclass
@@ -16,15 +18,28 @@ class DataSet:
     events: Callable[[Path, int, int], Iterator[str]]
     queries: Callable[[int], list[Query]]
     ingest: dict[str, str]
+    traits: str = ""
 
     def file(self, options: argparse.Namespace) -> tuple[Path, int]:
         """Returns the path of the events and the time of their end; writes them unless an earlier run did."""
         for path in options.work.glob(f"{self.name}-{options.events}-*.ndjson"):
             return path, int(path.stem.split("-")[-1])
-        end, draft = int(time.time()) // 300 * 300, options.work / "draft"
+        end, draft = int(time.time()) // 300 * 300, options.work / f"{self.name}.draft"
         with draft.open("w") as out:
             out.writelines(self.events(options.data, options.events, end))
         return draft.rename(options.work / f"{self.name}-{options.events}-{end}.ndjson"), end
+
+
+def of_shape(seed: int) -> DataSet:
+    shape = Shape(seed)
+    streams = {"_stream_fields": "site,app,host"} if shape.declares_streams else {}
+    return DataSet(
+        f"shape{seed}",
+        lambda _, count, end: shape.events(count, end),
+        lambda end: shape_queries(shape, end),
+        {"_time_field": "time", "_msg_field": "message", **streams},
+        f" ({shape})",
+    )
 
 
 DATA_SETS = [

@@ -32,7 +32,7 @@ def heading(title: str) -> None:
 def measure_ingest(servers: Servers, data_set: DataSet, path: Path, with_streams: bool) -> int:
     with path.open("rb") as file:
         events, size = sum(1 for _ in file), path.stat().st_size
-    heading(f"{data_set.name}: {events:,} events of {size // events} B")
+    heading(f"{data_set.name}{data_set.traits}: {events:,} events of {size // events} B")
     vigil, victoria = servers
     ours = {name: value for name, value in data_set.ingest.items() if with_streams or name != "_stream_fields"}
     before = [server.cpu() for server in servers]

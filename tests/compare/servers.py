@@ -144,6 +144,7 @@ class VictoriaLogs(Server):
             f"-storageDataPath={self.folder}",
             f"-httpListenAddr=127.0.0.1:{self.port}",
             "-search.maxQueryDuration=10m",
+            "-retentionPeriod=1y",
         ]
 
     def is_merging(self) -> bool:
