@@ -38,6 +38,8 @@ pub struct Evaluator {
     census: Option<Census>,
     /// The columns that the steps and the head depend on; `None` if they need whole events.
     inputs: Option<Inputs>,
+    /// The columns that listed rows depend on; `None` if they show whole events.
+    listed: Option<Inputs>,
     order: ReadingOrder,
     /// The only event that can match, if the query names one.
     only_event: Option<EventId>,
@@ -100,6 +102,7 @@ impl Evaluator {
             columns: ColumnPlan::of(&plan),
             census: Census::of(&plan),
             inputs: Inputs::of(&plan),
+            listed: Inputs::of_listed_rows(&plan),
             order: plan.reading_order(),
             only_event: plan.only_event(),
             gatherer,

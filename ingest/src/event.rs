@@ -224,7 +224,7 @@ impl EventWriter {
 
     /// Writes one JSON object. With a lenient config, anything else is stored as plain text.
     pub(crate) fn json(&mut self, bytes: &[u8], now: Timestamp, out: &mut Batch) -> Result<WriteOutcome, Refusal> {
-        let read = std::str::from_utf8(bytes).map_err(|error| Refusal::InvalidUtf8(error.valid_up_to()));
+        let read = simdutf8::compat::from_utf8(bytes).map_err(|error| Refusal::InvalidUtf8(error.valid_up_to()));
         match read.and_then(|text| self.read(text).and_then(|()| self.add_envelopes()).map(|()| text)) {
             Ok(text) => {
                 self.keep_original(text);

@@ -8,6 +8,7 @@ use std::cell::OnceCell;
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
+use vigil_model::bytes::{MASK_BYTES, mask};
 use vigil_model::{Records, Timestamp};
 
 use crate::{ColumnError, Columns, Result, cached};
@@ -225,18 +226,16 @@ impl Piece<'_> {
         let find = || {
             let mut positions = Vec::with_capacity(self.columns.rows());
             let own = self.number as u8;
-            let (chunks, rest) = self.body.map()?.as_chunks::<16>();
-            let mut add = |pieces: &[u8], start: usize| {
-                let found = pieces.iter().enumerate().filter(|(_, piece)| **piece == own);
-                positions.extend(found.map(|(n, _)| (start + n) as u32));
-            };
-            for (n, chunk) in chunks.iter().enumerate() {
-                // Streams write in bursts, so most chunks fail this vectorised test.
-                if chunk.iter().fold(false, |found, piece| found | (*piece == own)) {
-                    add(chunk, n * chunk.len());
+            let (chunks, rest) = self.body.map()?.as_chunks::<MASK_BYTES>();
+            for (chunk, start) in chunks.iter().zip((0..).step_by(MASK_BYTES)) {
+                let mut found = mask(chunk, |piece| piece == own);
+                while found != 0 {
+                    positions.push(start + found.trailing_zeros());
+                    found &= found - 1;
                 }
             }
-            add(rest, chunks.as_flattened().len());
+            let numbered = rest.iter().zip(chunks.as_flattened().len() as u32..);
+            positions.extend(numbered.filter(|(piece, _)| **piece == own).map(|(_, position)| position));
             if positions.len() == self.columns.rows() { Ok(positions) } else { Err(WRONG_MAP) }
         };
         Ok(RowIds { members: &self.body.members, positions: cached(&self.positions, find)? })

@@ -5,28 +5,20 @@
 //! A piece is a range of that order, and ends where the neighbours differ most. The division affects only size and
 //! speed, so samples and hashes are exact enough.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::hash::Hasher;
+mod labels;
 
-use rustc_hash::FxHasher;
-use vigil_model::roles::STREAM_FIELDS;
-use vigil_model::{Record, Records, Timestamp, bytes, roles};
+use std::collections::BTreeMap;
 
+use vigil_model::{Record, Records, Timestamp};
+
+use self::labels::{Key, Labels};
 use crate::Outline;
 use crate::body::join;
 
 /// Records from which the labels are chosen.
 const SAMPLES: usize = 512;
-/// Label names that are considered, and those that are used.
-const CANDIDATES_MAX: usize = 64;
-const LABELS_MAX: usize = 7;
-/// A label with one of these words in its name tells where a program runs, which says little about what it writes.
-const PLACES: [&str; 5] = ["host", "node", "pod", "instance", "computer"];
 /// A piece takes at least this many groups. A busy stream is thus divided by time.
 const GROUPS_PER_PIECE: usize = 8;
-
-/// The hashes of a record's labels and of its field names, the most significant first.
-type Key = [u64; LABELS_MAX + 1];
 
 /// An amount of records.
 #[derive(Clone, Copy, Debug, Default)]
@@ -108,62 +100,6 @@ fn remaining(body: &Records) -> impl Iterator<Item = &[u8]> {
     body.iter_raw().filter(|record| !record.is_empty())
 }
 
-/// The fields by which records are grouped.
-struct Labels<'a> {
-    /// The most significant first.
-    names: Vec<&'a str>,
-    /// Where the [`PLACES`] begin.
-    first_place: usize,
-}
-
-impl<'a> Labels<'a> {
-    fn choose(samples: &[Record<'a>]) -> Labels<'a> {
-        let mut candidates = BTreeSet::new();
-        for record in samples {
-            match record.get(STREAM_FIELDS).and_then(|value| value.as_str()) {
-                Some(listed) => candidates.extend(listed.split([',', ';'])),
-                None => candidates.extend(roles::LABELS),
-            }
-        }
-        let mut ranked = Vec::new();
-        for name in candidates.into_iter().take(CANDIDATES_MAX) {
-            let value = |record: &Record<'a>| {
-                record.raw_fields().find(|field| field.name() == name.as_bytes()).map(|field| field.tagged())
-            };
-            let values = samples.iter().map(value).collect::<BTreeSet<_>>().len();
-            if values > 1 {
-                ranked.push((is_place(name), values, name));
-            }
-        }
-        ranked.sort_unstable();
-        let names: Vec<&str> = ranked.into_iter().take(LABELS_MAX).map(|(.., name)| name).collect();
-        Labels { first_place: names.partition_point(|name| !is_place(name)), names }
-    }
-
-    fn key(&self, record: Record<'_>) -> Key {
-        let mut key = Key::default();
-        let mut names = FxHasher::default();
-        let mut fields = 0_u64;
-        for field in record.raw_fields() {
-            names.write(field.name());
-            fields += 1;
-            if let Some(label) = self.names.iter().position(|name| bytes::equal(name.as_bytes(), field.name())) {
-                let mut value = FxHasher::default();
-                value.write(field.tagged());
-                key[label + usize::from(label >= self.first_place)] = value.finish();
-            }
-        }
-        // Records with nearly as many fields tend to be alike.
-        key[self.first_place] = fields << 32 | names.finish() >> 32;
-        key
-    }
-}
-
-fn is_place(label: &str) -> bool {
-    let label = label.to_ascii_lowercase();
-    PLACES.iter().any(|place| label.contains(place))
-}
-
 struct Group {
     number: usize,
     key: Key,
@@ -241,6 +177,9 @@ fn piece_end(groups: &[Group], piece_max: Size) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
+    use vigil_model::roles::STREAM_FIELDS;
     use vigil_model::{RecordBuilder, Value};
 
     use super::*;
@@ -276,6 +215,16 @@ mod tests {
                 }
             }));
         }
+    }
+
+    #[test]
+    fn the_label_that_predicts_the_messages_comes_first_whatever_its_name() {
+        assert_one_piece_for_each_of_five_kinds(&map_of(|builder, n| {
+            builder.push(STREAM_FIELDS, Value::Str("shop,unit"));
+            builder.push("shop", Value::Int(n % 2));
+            builder.push("unit", Value::Int(n % 5));
+            builder.push("message", Value::Str(["paid", "sent", "read", "lost", "kept"][n as usize % 5]));
+        }));
     }
 
     #[test]

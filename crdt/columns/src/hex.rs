@@ -139,6 +139,24 @@ impl HexTexts<'_> {
         self.pattern.len()
     }
 
+    /// Returns what all texts have in common. The other bytes are not ASCII.
+    pub fn pattern(&self) -> &[u8] {
+        self.pattern
+    }
+
+    /// Returns the texts that equal `text`, by comparing their packed digits.
+    pub fn equal_to(&self, text: &[u8]) -> Vec<usize> {
+        let fits = |(common, byte): (&u8, &u8)| if *common == VARIES { DIGITS.contains(byte) } else { common == byte };
+        if text.len() != self.pattern.len() || !self.pattern.iter().zip(text).all(fits) {
+            return Vec::new();
+        }
+        let value = |at: &usize| VALUES[usize::from(text[*at])];
+        let packed: Vec<u8> =
+            self.varying.chunks(2).map(|pair| value(&pair[0]) << 4 | pair.get(1).map_or(0, value)).collect();
+        let texts = self.digits.chunks_exact(packed.len()).enumerate();
+        texts.filter(|(_, digits)| digits.last() == packed.last() && *digits == packed).map(|(n, _)| n).collect()
+    }
+
     /// Appends text `n`.
     #[inline]
     pub fn append(&self, n: usize, out: &mut Vec<u8>) {

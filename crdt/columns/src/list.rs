@@ -34,7 +34,7 @@ pub(crate) fn put(writer: &mut Writer, kind: Kind, values: &[&[u8]]) -> Option<(
         Kind::Integer => numbers::put(writer, &each(|mut value| value.varint().map(unzigzag))?),
         Kind::Time => numbers::put(writer, &each(|mut value| value.i64())?),
         Kind::Float => put_floats(writer, &each(|mut value| value.i64())?),
-        Kind::Text if values.iter().all(|text| text.is_ascii() || str::from_utf8(text).is_ok()) => {
+        Kind::Text if values.iter().all(|text| text.is_ascii() || simdutf8::basic::from_utf8(text).is_ok()) => {
             put_texts(writer, values)
         }
         Kind::Text => return None,

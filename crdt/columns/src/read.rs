@@ -200,21 +200,31 @@ impl Columns {
 
     /// Rebuilds the records of these rows, which must ascend. Columns that none of them has are not decoded.
     pub fn records(&self, rows: impl IntoIterator<Item = usize>) -> Result<Records> {
+        self.records_in_shapes(&self.directory.shapes, &Vec::from_iter(rows))
+    }
+
+    /// Like [`Columns::records`], with only the fields whose names are `wanted`.
+    pub fn partial_records(&self, rows: &[usize], wanted: impl Fn(&str) -> bool) -> Result<Records> {
+        let is_wanted: Vec<bool> = self.all().map(|column| wanted(column.name())).collect();
+        let narrow = |shape: &Vec<u32>| shape.iter().copied().filter(|column| is_wanted[*column as usize]).collect();
+        self.records_in_shapes(&self.directory.shapes.iter().map(narrow).collect::<Vec<_>>(), rows)
+    }
+
+    fn records_in_shapes(&self, shapes: &[Vec<u32>], rows: &[usize]) -> Result<Records> {
         let times = self.times()?;
         let shape_of_row = self.shape_of_row()?;
         let mut cursors: Vec<Option<Cursor<'_>>> = self.all().map(|_| None).collect();
-        let rows: Vec<usize> = rows.into_iter().collect();
-        let time_assumed = self.directory.time_assumed.read_at(&self.blocks, self.rows(), &rows)?;
+        let time_assumed = self.directory.time_assumed.read_at(&self.blocks, self.rows(), rows)?;
         let count = rows.len();
         let mut ends = Vec::new();
         let mut bytes = Vec::with_capacity(self.bytes_max * count / self.rows().max(1));
         for (&row, assumed) in rows.iter().zip(time_assumed) {
-            let shape = &self.directory.shapes[usize::from(shape_of_row[row])];
+            let shape = &shapes[usize::from(shape_of_row[row])];
             Record::put_prefix(&mut bytes, Timestamp(times[row]), assumed != 0, shape.len());
             for column in shape.iter().map(|column| *column as usize) {
                 let cursor = match &mut cursors[column] {
                     Some(cursor) => cursor,
-                    unused => unused.insert(Cursor::new(self.column(column), &rows)?),
+                    unused => unused.insert(Cursor::new(self.column(column), rows)?),
                 };
                 cursor.put_field(row as u16, &mut bytes)?;
                 if bytes.len() > self.bytes_max {

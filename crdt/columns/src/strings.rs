@@ -82,7 +82,12 @@ impl Strings {
 
     /// Checks that every string is UTF-8.
     pub(crate) fn into_texts(self) -> Result<Texts> {
-        let text = String::from_utf8(self.bytes).ok();
+        // Beyond ASCII, the standard library validates so slowly that a copy pays.
+        let text = if self.bytes.is_ascii() {
+            String::from_utf8(self.bytes).ok()
+        } else {
+            simdutf8::basic::from_utf8(&self.bytes).ok().map(str::to_owned)
+        };
         let text = text.filter(|text| self.ends.iter().all(|end| text.is_char_boundary(*end as usize)));
         Ok(Texts { text: text.ok_or(ColumnError::Malformed("a text is not UTF-8"))?, ends: self.ends })
     }
@@ -108,6 +113,14 @@ impl Texts {
     #[inline]
     pub fn get(&self, n: usize) -> &str {
         &self.text[self.span(n)]
+    }
+
+    /// Iterates over the bytes of each text.
+    pub fn bytes(&self) -> impl ExactSizeIterator<Item = &[u8]> {
+        let mut start = 0;
+        self.ends
+            .iter()
+            .map(move |end| &self.text.as_bytes()[std::mem::replace(&mut start, *end) as usize..*end as usize])
     }
 
     /// Returns all texts, without separators.

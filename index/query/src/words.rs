@@ -3,11 +3,20 @@
 //! The index and the evaluator both use these rules, so the index never lacks a term that the evaluator would accept.
 
 use std::ops::Range;
+use std::sync::LazyLock;
+
+/// For the characters of up to two bytes, which cover most alphabets: whether each is in words, and its folded form.
+/// The standard library searches its tables for every character.
+static ALPHABETS: LazyLock<Vec<(bool, char)>> =
+    LazyLock::new(|| ('\0'..'\u{800}').map(|c| (c.is_alphanumeric(), lowercase(c))).collect());
 
 /// Whether `c` is a word character: a letter or digit of any script, or `_`.
 #[inline]
 pub fn is_word(c: char) -> bool {
-    if c.is_ascii() { is_word_byte(c as u8) } else { c.is_alphanumeric() }
+    if c.is_ascii() {
+        return is_word_byte(c as u8);
+    }
+    ALPHABETS.get(c as usize).map_or_else(|| c.is_alphanumeric(), |(is_word, _)| *is_word)
 }
 
 /// Whether a phrase that starts with `c` requires a word boundary. Scripts without spaces between words have no visible
@@ -114,7 +123,14 @@ pub fn fold_into(word: &str, out: &mut String) {
 /// it is dropped.
 #[inline]
 pub fn fold(c: char) -> char {
-    if c.is_ascii() { c.to_ascii_lowercase() } else { c.to_lowercase().next().unwrap_or(c) }
+    if c.is_ascii() {
+        return c.to_ascii_lowercase();
+    }
+    ALPHABETS.get(c as usize).map_or_else(|| lowercase(c), |(_, folded)| *folded)
+}
+
+fn lowercase(c: char) -> char {
+    c.to_lowercase().next().unwrap_or(c)
 }
 
 #[inline]

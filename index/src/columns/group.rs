@@ -43,7 +43,11 @@ impl TimeBuckets {
 
 /// Returns the rows of a set in ascending order.
 pub(super) fn row_numbers(set: &RowSet) -> Vec<u16> {
-    let mut rows = Vec::with_capacity(set.len());
+    let count = set.len();
+    if set.is_all(count) {
+        return (0..count as u16).collect();
+    }
+    let mut rows = Vec::with_capacity(count);
     set.iter().for_each(|row| rows.push(row as u16));
     rows
 }

@@ -57,6 +57,14 @@ impl Inputs {
         (!inputs.is_unbounded).then_some(inputs)
     }
 
+    /// Returns all that a list of rows depends on, if a `fields` pipe bounds that.
+    pub(crate) fn of_listed_rows(plan: &Plan) -> Option<Inputs> {
+        let Head::Rows(head) = &plan.head else { return None };
+        let fields = head.shape.iter().position(|pipe| matches!(pipe, Pipe::Fields(_)))?;
+        let steps = [&plan.steps[..], &head.shape[..=fields]].concat();
+        Inputs::of(&Plan { steps, ..plan.clone() }).filter(|inputs| inputs.excerpts.is_none())
+    }
+
     /// Returns the names that are read.
     pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
         self.names.iter().chain(self.excerpts.iter().flat_map(|(_, sources)| sources))

@@ -6,6 +6,7 @@
 
 mod aggregate;
 mod census;
+mod comparisons;
 mod excerpts;
 mod field;
 mod group;
@@ -22,6 +23,6 @@ pub(crate) use aggregate::{add_columns, add_posting};
 pub(crate) use census::Census;
 pub(crate) use inputs::Inputs;
 pub(crate) use plan::ColumnPlan;
-pub(crate) use projection::Projection;
+pub(crate) use projection::{Projection, whole_fields};
 pub(crate) use select::ColumnBatch;
 pub(crate) use sort::{all_sort_after, rows_up_to};

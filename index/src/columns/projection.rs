@@ -137,12 +137,12 @@ pub(super) fn fill_texts<'a>(
 
 /// Copies a rebuilt text into the arena. Damaged templates could yield any bytes, and gigabytes of them.
 pub(super) fn text_in<'a>(arena: &'a Bump, bytes: &[u8]) -> Result<&'a str, ColumnError> {
-    let text = str::from_utf8(bytes).ok().filter(|_| arena.allocated_bytes() <= ANSWER_BYTES_MAX);
+    let text = simdutf8::basic::from_utf8(bytes).ok().filter(|_| arena.allocated_bytes() <= ANSWER_BYTES_MAX);
     Ok(arena.alloc_str(text.ok_or(ColumnError::Malformed("the rebuilt texts are not valid"))?))
 }
 
 /// Returns the stored fields whose whole values matter in these columns.
-fn whole_fields<'a>(
+pub(crate) fn whole_fields<'a>(
     inputs: &'a Inputs,
     columns: &'a Columns,
     arena: &'a Bump,

@@ -10,7 +10,7 @@ use vigil_query::stream::STREAM_FIELDS;
 use vigil_query::{Batch, RequiredText, RowSet, ValueTest};
 
 use super::field::sources;
-use super::{rows, templates};
+use super::{comparisons, rows, templates};
 use crate::Supervisor;
 
 /// With more required texts, testing each value is faster than one search for each text.
@@ -111,6 +111,10 @@ impl Batch for ColumnBatch<'_> {
     }
 
     fn time(&self, test: ValueTest<'_>, within: &RowSet) -> Result<RowSet, ColumnError> {
+        if let Some(mut rows) = comparisons::rows_by_time(self.columns, test)? {
+            rows.intersect(within);
+            return Ok(rows);
+        }
         let times = self.columns.times()?;
         Ok(within.filtered(|row| test.holds(Some(Value::Time(Timestamp(times[row]))))))
     }
@@ -177,11 +181,15 @@ impl Search<'_> {
         if self.required.is_some_and(|required| !required.iter().any(may_occur)) {
             return Ok(RowSet::none(entries));
         }
-        if self.test.is_threshold()
-            && let Some((least, most)) = self.column.bounds()?
-            && self.holds(least) == self.holds(most)
+        if let Some(matching) = comparisons::entries(self.column, self.test)? {
+            return Ok(matching);
+        }
+        if let Some(text) = self.test.exact_text()
+            && let Some(texts) = self.column.hex_texts()?.filter(|texts| !may_be_coloured(texts.pattern()))
         {
-            return Ok(if self.holds(least) { RowSet::all(entries) } else { RowSet::none(entries) });
+            let mut matching = RowSet::none(entries);
+            texts.equal_to(text.as_bytes()).into_iter().for_each(|n| matching.insert_if(n, true));
+            return Ok(matching);
         }
         if let Some(matching) = templates::search(self)? {
             return Ok(matching);
@@ -211,7 +219,7 @@ impl Search<'_> {
         entries.filtered(|n| {
             text.clear();
             append(n, &mut text);
-            str::from_utf8(&text).is_ok_and(|text| self.holds(Value::Str(text)))
+            simdutf8::basic::from_utf8(&text).is_ok_and(|text| self.holds(Value::Str(text)))
         })
     }
 
@@ -222,6 +230,10 @@ impl Search<'_> {
 
     /// Returns the texts that may contain a required text.
     fn candidates(&self, texts: &Texts) -> RowSet {
+        if let Some(mut candidates) = self.test.whole_candidates(texts.bytes(), texts.joined().as_bytes()) {
+            candidates.unite(&coloured(texts));
+            return candidates;
+        }
         let Some(required) = self.required.filter(|required| required.len() <= SEARCHES_MAX) else {
             return RowSet::all(texts.len());
         };
@@ -232,7 +244,8 @@ impl Search<'_> {
 
     /// Leaves out entries that belong to no row `within`, where that is worth finding out.
     pub(super) fn wanted(&self, mut entries: RowSet) -> Result<RowSet, ColumnError> {
-        if entries.is_empty() || self.column.has_dictionary() && !self.wants_few() {
+        let wants_all = self.within.is_all(self.column.table().rows());
+        if entries.is_empty() || wants_all || self.column.has_dictionary() && !self.wants_few() {
             return Ok(entries);
         }
         if self.column.has_dictionary() {

@@ -15,7 +15,7 @@ use vigil_query::{RequiredText, RowSet};
 use super::select::{Search, coloured, found_in};
 
 /// Letters that fold to ASCII letters, though variables end at them.
-const FOLD_TO_ASCII: [char; 2] = ['İ', '\u{212a}'];
+const FOLD_TO_ASCII: [&str; 2] = ["İ", "\u{212a}"];
 /// With more runs to look for in variables, rebuilding all values is faster.
 const RUNS_MAX: usize = 16;
 
@@ -75,7 +75,8 @@ struct Sieve<'a> {
 
 impl<'a> Sieve<'a> {
     fn new(column: Column<'a>, templates: Templates<'a>, distinct: &'a Texts) -> Sieve<'a> {
-        let folds_to_ascii = !distinct.joined().is_ascii() && distinct.joined().contains(FOLD_TO_ASCII);
+        let has = |letter: &&str| memchr::memmem::find(distinct.joined().as_bytes(), letter.as_bytes()).is_some();
+        let folds_to_ascii = !distinct.joined().is_ascii() && FOLD_TO_ASCII.iter().any(has);
         Sieve { column, templates, distinct, folds_to_ascii }
     }
 

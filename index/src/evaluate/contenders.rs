@@ -45,7 +45,7 @@ impl Evaluator {
                     return Ok(rows);
                 }
                 let times = batch.columns.times()?;
-                Ok(rows.filtered(|row| range.contains(&times[row])))
+                Ok(rows.without(&RowSet::passing(times.iter(), |time| !range.contains(time))))
             }
             (Leading::Field(name), Some(last)) if all_sort_after(name, &last.place.sorted[0], batch)? => {
                 Ok(rows.cleared())

@@ -20,6 +20,8 @@ struct Run<'a> {
     posting: &'a Posting,
     first: &'a Member,
     last: &'a Member,
+    /// Whether the postings and the query's time range admit all their rows.
+    is_whole: bool,
 }
 
 impl Run<'_> {
@@ -72,18 +74,29 @@ impl Evaluator {
     fn runs<'a>(&self, members: Members<'a>) -> Vec<Run<'a>> {
         // A query for rows may skip any member once its page is full.
         let aggregates = self.gatherer.is_some();
-        let runs = members.chunk_by(|(posting, member), (next_posting, next)| {
-            aggregates
-                && member.number + 1 == next.number
-                && self.is_whole(posting, member)
-                && self.is_whole(next_posting, next)
-        });
-        runs.map(|run| Run { posting: run[0].0, first: run[0].1, last: run[run.len() - 1].1 }).collect()
+        let mut runs: Vec<Run<'a>> = Vec::new();
+        // A member has one posting for each day of its events.
+        for days in members.chunk_by(|(_, member), (_, next)| aggregates && member.number == next.number) {
+            let is_whole = self.is_whole(days);
+            let run = |&(posting, member)| Run { posting, first: member, last: member, is_whole };
+            let (_, member) = days[0];
+            match runs.last_mut() {
+                _ if !is_whole => runs.extend(days.iter().map(run)),
+                Some(previous) if aggregates && previous.is_whole && previous.last.number + 1 == member.number => {
+                    previous.last = member;
+                }
+                _ => runs.push(run(&days[0])),
+            }
+        }
+        runs
     }
 
-    /// Whether the posting and the query's time range admit all rows of the member.
-    fn is_whole(&self, posting: &Posting, member: &Member) -> bool {
-        posting.rows as usize == member.positions.len() && self.plan.time.covers(posting.first, posting.last)
+    /// Whether these postings of one member and the query's time range admit all its rows.
+    fn is_whole(&self, days: Members<'_>) -> bool {
+        let rows: usize = days.iter().map(|(posting, _)| posting.rows as usize).sum();
+        days.iter().all(|(posting, member)| {
+            rows == member.positions.len() && self.plan.time.covers(posting.first, posting.last)
+        })
     }
 
     /// Returns the bytes read. On an error, the result is unchanged.
@@ -125,7 +138,7 @@ impl Evaluator {
     fn rows_in_time(&self, columns: &Columns, outline: &Outline, runs: &[&Run<'_>]) -> Result<RowSet, ColumnError> {
         let mut rows = RowSet::none(columns.rows());
         for run in runs {
-            if self.is_whole(run.posting, run.first) {
+            if run.is_whole {
                 rows.insert_range(run.rows(outline));
             } else {
                 let range = self.plan.time.intersect(&run.posting.clip);

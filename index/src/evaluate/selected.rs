@@ -2,10 +2,10 @@
 
 use bumpalo::Bump;
 use vigil_columns::ColumnError;
-use vigil_query::RowSet;
+use vigil_query::{Batch, RowSet};
 
 use super::{Evaluator, Gathered, Partial};
-use crate::columns::{ColumnBatch, Projection};
+use crate::columns::{ColumnBatch, Projection, whole_fields};
 use crate::order::OrderKey;
 use crate::view::View;
 
@@ -53,8 +53,15 @@ impl Evaluator {
         key_of: KeyOf<'_>,
         partial: &mut Partial,
     ) -> Result<usize, ColumnError> {
-        let records = (!rows.is_empty()).then(|| batch.columns.records(rows.iter().copied())).transpose()?;
-        let Some(records) = records else { return Ok(0) };
+        let records = match &self.listed {
+            _ if rows.is_empty() => return Ok(0),
+            Some(inputs) if !inputs.names().any(|name| batch.may_have_list_above(name)) => {
+                let arena = Bump::new();
+                let names = whole_fields(inputs, batch.columns, &arena)?;
+                batch.columns.partial_records(rows, |name| names.contains(name))?
+            }
+            _ => batch.columns.records(rows.iter().copied())?,
+        };
         for (n, row) in rows.iter().enumerate().rev().take_while(|_| !self.supervisor.is_stopped()) {
             let key = key_of(*row);
             // The rows before it may have filled the page, and steps are costly.

@@ -6,6 +6,7 @@ mod damage;
 mod queries;
 mod steps;
 mod templates;
+mod typed;
 
 use proptest::collection::vec;
 use proptest::prelude::*;

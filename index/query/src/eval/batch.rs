@@ -3,13 +3,13 @@
 //! The matcher combines sets of rows, and a [`Batch`] applies each test to its columns. Values are tested by the same
 //! code as in single events; required texts only say which of them cannot match.
 
-use vigil_model::{Record, Value};
+use vigil_model::{Record, Value, bytes};
 
 use super::RowSet;
 use super::literal::Literal;
 use super::needle::Needle;
 use super::predicate::Test;
-use crate::Bound;
+use super::span::common_start;
 use crate::common::Sited;
 
 /// With more texts, looking for each costs more than testing all values.
@@ -88,9 +88,25 @@ impl<'a> ValueTest<'a> {
         matches!(self.0, Test::Exists | Test::Empty)
     }
 
-    /// Whether the test is a numeric threshold: if it gives two numbers the same answer, it gives it to all between.
-    pub fn is_threshold(&self) -> bool {
-        matches!(self.0, Test::Compare(_, Bound::Number(_) | Bound::Integer(_)))
+    /// Returns those of the texts that may match, if the test is of whole values. Texts with colours may match too.
+    pub fn whole_candidates<'t>(
+        &self,
+        texts: impl ExactSizeIterator<Item = &'t [u8]>,
+        joined: &[u8],
+    ) -> Option<RowSet> {
+        match self.0 {
+            Test::Verbatim(test) => ValueTest(test).whole_candidates(texts, joined),
+            Test::Exact(wanted) => Some(RowSet::passing(texts, |text| bytes::equal(text, wanted.as_bytes()))),
+            Test::In(set) => Some(RowSet::passing(texts, |text| text.is_empty() || set.may_have(text))),
+            // In the notation of IPv6, an address has many spellings.
+            Test::IpRange(range) if memchr::memchr(b':', joined).is_none() => {
+                let start = common_start(range)?;
+                let begins =
+                    |text: &[u8]| text.get(..start.len()).is_some_and(|own| bytes::equal(own, start.as_bytes()));
+                Some(RowSet::passing(texts, begins))
+            }
+            _ => None,
+        }
     }
 
     /// Whether a text that is not a number matches just when it has one of the required texts, at the word boundaries

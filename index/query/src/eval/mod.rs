@@ -6,6 +6,7 @@ mod any_of;
 mod batch;
 mod compare;
 mod fields;
+mod intervals;
 mod like;
 mod literal;
 mod literals;

@@ -153,6 +153,7 @@ impl Test {
     pub(super) fn cost(&self) -> u32 {
         match self {
             Test::Regex(..) | Test::Sequence(_) => 3,
+            Test::Text(_) | Test::Cased(_) | Test::Like(_) | Test::IpRange(_) => 2,
             Test::ContainsAll(needles, _) => 1 + needles.len() as u32,
             Test::ContainsAny(any) => 1 + any.needles().len() as u32,
             Test::Some(tests) => tests.iter().map(Test::cost).sum(),

@@ -21,6 +21,16 @@ impl RowSet {
         all
     }
 
+    /// Creates the set of the positions whose item passes a test, without a branch for each.
+    #[inline]
+    pub fn passing<T>(mut items: impl ExactSizeIterator<Item = T>, passes: impl Fn(T) -> bool) -> RowSet {
+        let mut set = RowSet::none(items.len());
+        for word in &mut set.words {
+            *word = (0..64).zip(&mut items).fold(0, |word, (bit, item)| word | u64::from(passes(item)) << bit);
+        }
+        set
+    }
+
     /// Returns the positions of those `codes` that are in this set, as a set for a batch with one code per row.
     #[must_use]
     pub fn look_up(&self, codes: &[u16]) -> RowSet {

@@ -48,6 +48,14 @@ pub(super) fn is_address_in(value: &Value<'_>, range: &IpRange) -> bool {
     address.is_some_and(|address| range.first <= address && address <= range.last)
 }
 
+/// Returns the octets with which all addresses of an IPv4 range begin, such as `10.4.`.
+pub(super) fn common_start(range: &IpRange) -> Option<String> {
+    let first = range.first.to_ipv4_mapped()?.to_string();
+    let last = range.last.to_ipv4_mapped()?.to_string();
+    let octets = first.split_inclusive('.').zip(last.split_inclusive('.'));
+    Some(octets.take_while(|(own, other)| own == other).map(|(octet, _)| octet).collect())
+}
+
 fn address(text: &str) -> Option<Ipv6Addr> {
     match text.parse().ok()? {
         IpAddr::V4(address) => Some(address.to_ipv6_mapped()),
