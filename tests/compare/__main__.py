@@ -13,6 +13,7 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
+from conditions import measure_cold, measure_cores, measure_during_ingest
 from data_sets import DATA_SETS, of_shape
 from measure import measure_ingest, measure_queries, measure_requests, measure_restart
 from servers import Servers, VictoriaLogs, Vigil
@@ -30,6 +31,8 @@ def main() -> int:
     parser.add_argument("--parts", default="cluster,windows,requests")
     parser.add_argument("--shapes", type=int, nargs="+", default=[], metavar="SEED", help="these instead of the parts")
     parser.add_argument("--only", default="", help="only the queries whose name matches this regular expression")
+    parser.add_argument("--copies", type=int, default=1, help="send the events this often, each time a day apart")
+    parser.add_argument("--conditions", action="store_true", help="also query with cold caches and during ingest")
     options = parser.parse_args()
     if options.shapes:
         options.parts = ""
@@ -54,10 +57,14 @@ def main() -> int:
             path, end = data_set.file(options)
             queries = [query for query in data_set.queries(end) if re.search(options.only, query.name)]
             with both(data_set.name) as servers:
-                size = measure_ingest(servers, data_set, path, with_streams=not options.no_streams)
+                size = measure_ingest(servers, data_set, path, not options.no_streams, options.copies)
                 all_agree &= measure_queries(servers, queries)
                 if data_set in named:
                     measure_restart(servers, size)
+                if options.conditions:
+                    measure_cores(servers, queries)
+                    measure_cold(servers, queries)
+                    measure_during_ingest(servers, queries, data_set, path)
         if "requests" in options.parts and not shutil.which("wrk"):
             print("\nwrk is not installed, so requests were not measured")
         elif "requests" in options.parts:

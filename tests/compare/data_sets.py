@@ -1,15 +1,19 @@
 """Pairs each kind of events with its queries and ingest parameters."""
 
 import argparse
+import re
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from datetime import date, timedelta
 from pathlib import Path
 
 from events import Cluster, windows_events
 from queries import Query, cluster_queries, windows_queries
 from shape_queries import shape_queries
 from shapes import Shape
+
+REQUEST_BYTES = 1 << 20  # Size of an ingest request, as agents send them.
 
 
 @dataclass
@@ -28,6 +32,16 @@ class DataSet:
         with draft.open("w") as out:
             out.writelines(self.events(options.data, options.events, end))
         return draft.rename(options.work / f"{self.name}-{options.events}-{end}.ndjson"), end
+
+
+def bodies(path: Path, days_earlier: int = 0) -> Iterator[bytes]:
+    """Cuts a file into ingest requests, and moves the date in each event's field `time`."""
+    with path.open("rb") as file:
+        while body := file.read(REQUEST_BYTES) + file.readline():
+            for day in sorted(set(re.findall(rb'"time":"(.{10})', body))) if days_earlier else []:
+                earlier = date.fromisoformat(day.decode()) - timedelta(days_earlier)
+                body = body.replace(b'"time":"' + day, f'"time":"{earlier}'.encode())
+            yield body
 
 
 def of_shape(seed: int) -> DataSet:

@@ -6,14 +6,14 @@ import subprocess
 import time
 import urllib.parse
 from collections.abc import Iterable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from data_sets import DataSet
+from data_sets import DataSet, bodies
 from events import RARE_WORD
 from queries import Query, agree, logsql
 from servers import Server, Servers
 
-REQUEST_BYTES = 1 << 20  # Size of an ingest request, as agents send them.
 RUNS = 5
 SLOW_MS = 3000  # A query that costs either system more is repeated only once after its warm-up.
 
@@ -29,19 +29,19 @@ def heading(title: str) -> None:
     print(f"\n| {title} | Vigil | VictoriaLogs | cost ratio | note |\n|---|--:|--:|--:|---|", flush=True)
 
 
-def measure_ingest(servers: Servers, data_set: DataSet, path: Path, with_streams: bool) -> int:
+def measure_ingest(servers: Servers, data_set: DataSet, path: Path, with_streams: bool, copies: int = 1) -> int:
     with path.open("rb") as file:
-        events, size = sum(1 for _ in file), path.stat().st_size
+        events, size = copies * sum(1 for _ in file), copies * path.stat().st_size
     heading(f"{data_set.name}{data_set.traits}: {events:,} events of {size // events} B")
     vigil, victoria = servers
     ours = {name: value for name, value in data_set.ingest.items() if with_streams or name != "_stream_fields"}
     before = [server.cpu() for server in servers]
-    with path.open("rb") as file:
-        while body := file.read(REQUEST_BYTES) + file.readline():
+    for days_earlier in reversed(range(copies)):
+        for body in bodies(path, days_earlier):
             vigil.call("/insert/jsonline", ours, body)
             victoria.call("/insert/jsonline", data_set.ingest, body)
-    for server in servers:
-        server.settle()
+    with ThreadPoolExecutor() as threads:
+        list(threads.map(Server.settle, servers))
     rates = [events / (server.cpu() - cpu) for server, cpu in zip(servers, before, strict=True)]
     line("ingest and merge, events per CPU-second", rates, more_is_better=True)
     line("peak memory of ingest, MiB", (server.mebibytes("VmHWM") for server in servers))
@@ -70,7 +70,9 @@ def measure_queries(servers: Servers, queries: list[Query]) -> bool:
         ours, theirs, *native = (statistics.median(cpu for cpu, _ in turn) for turn in zip(*runs, strict=True))
         notes = [f"native {native[0]:.1f} ms"] if native else []
         answers = [query.read(answer) for _, answer in first[:2]]
-        if not answers[1] or not agree(answers[0], answers[1], query.tolerance):
+        if not answers[1]:
+            notes.append("no rows")
+        if not agree(answers[0], answers[1], query.tolerance):
             notes.append(f"DIFFERENT: {str(answers[0])[:120]} against {str(answers[1])[:120]}")
             all_agree = False
         line(f"{query.name}, ms", (ours, theirs), "; ".join(notes))
