@@ -3,11 +3,12 @@
 //! The node's own work has slots that no client can take, and clients share theirs fairly. The more queries a client
 //! runs, the lower their priority, so that together they get about as much CPU time as another client's few.
 
-use std::thread::Builder;
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::time::Duration;
 
-use tokio::runtime::Handle;
-use tokio::sync::oneshot;
+use parking_lot::Mutex;
+use tokio::runtime::{Builder, Handle, Runtime};
 use vigil_backend::{FairShare, Portion, QueryFailure, requester};
 use vigil_index::Requester;
 
@@ -87,22 +88,29 @@ impl Slot {
             work()
         };
         let Some(niceness) = niceness else { return Ok(blocking(work).await?) };
-        let (sender, receiver) = oneshot::channel();
-        // The receiver is gone if the caller has left.
-        start_thread(niceness, Box::new(move || drop(sender.send(work()))))?;
-        receiver.await.map_err(|_| QueryFailure::Failed(QueryPanicked.to_string()))
+        let node = Handle::current();
+        let current = requester::current();
+        let running = threads_at(niceness)?.spawn_blocking(move || {
+            let _node = node.enter();
+            requester::sync_scope(current, work)
+        });
+        running.await.map_err(|_| QueryFailure::Failed(QueryPanicked.to_string()))
     }
 }
 
-/// A thread cannot regain its priority, so it is not reused.
-fn start_thread(niceness: i32, work: Box<dyn FnOnce() + Send>) -> Result<(), QueryFailure> {
-    let runtime = Handle::current();
-    let current = requester::current();
-    let run = move || {
-        let _runtime = runtime.enter();
-        cpu::lower_priority(niceness);
-        requester::sync_scope(current, work);
-    };
-    let started = Builder::new().name("vigil-query".to_owned()).stack_size(QUERY_STACK_BYTES).spawn(run);
-    started.map(drop).map_err(|error| QueryFailure::Failed(format!("cannot start a thread for the query: {error}")))
+/// Returns a pool of blocking threads. A thread cannot regain its priority, so each niceness has its own.
+fn threads_at(niceness: i32) -> Result<Handle, QueryFailure> {
+    static POOLS: Mutex<BTreeMap<i32, Runtime>> = Mutex::new(BTreeMap::new());
+    match POOLS.lock().entry(niceness) {
+        Entry::Occupied(pool) => Ok(pool.get().handle().clone()),
+        Entry::Vacant(place) => {
+            let pool = Builder::new_current_thread()
+                .thread_name("vigil-query")
+                .thread_stack_size(QUERY_STACK_BYTES)
+                .on_thread_start(move || cpu::lower_priority(niceness))
+                .build()
+                .map_err(|error| QueryFailure::Failed(format!("cannot start threads for queries: {error}")))?;
+            Ok(place.insert(pool).handle().clone())
+        }
+    }
 }
