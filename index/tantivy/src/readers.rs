@@ -13,15 +13,15 @@ use crate::IndexError;
 use crate::partition::PartitionId;
 use crate::segment::OpenSegment;
 
-/// Maximum number of partitions open for reading at once.
-const READERS_MAX: usize = 64;
+/// Maximum number of partitions open for reading at once: four months of days.
+const READERS_MAX: usize = 128;
 /// How long a partition stays open without being read. If it is encrypted, its dictionaries are in memory meanwhile.
 const IDLE_MAX: Duration = Duration::from_secs(5 * 60);
 
 /// The segments of a partition as of one commit or merge.
 type Segments = Arc<[Arc<OpenSegment>]>;
 
-/// Partition readers, opened on demand and closed when idle or least recently used.
+/// Partition readers, opened on demand and closed when idle.
 pub(crate) struct Readers {
     indexes: RwLock<BTreeMap<PartitionId, Index>>,
     /// Partitions that were removed because they held only dropped bodies. Older snapshots still list them.
@@ -97,8 +97,9 @@ impl Readers {
         let index = indexes.get(&partition).ok_or_else(|| IndexError::Gone { partition: partition.to_string() })?;
         let segments = open_segments(index, &[]).map_err(IndexError::partition(partition))?;
         if open.len() == READERS_MAX {
-            let oldest = open.iter().min_by_key(|(_, (used, _))| *used).map(|(partition, _)| *partition);
-            open.remove(&oldest.expect("there are more than none"));
+            // A longer search visits them in turn, and would close each just before it is needed again if the oldest went.
+            let newest = open.iter().max_by_key(|(_, (used, _))| *used).map(|(partition, _)| *partition);
+            open.remove(&newest.expect("there are more than none"));
         }
         open.insert(partition, (Instant::now(), segments.clone()));
         Ok(segments)
