@@ -59,6 +59,13 @@ impl LogRow {
 impl<E: Engine> KeyedStore<E> {
     pub(crate) fn drop_front(&self, log: &LogId, class: Class, until: u64, bytes: u64) -> Result<u64, CommitError> {
         assert!(!ClassSet::ALWAYS.has(class), "classes that every node replicates are never dropped");
+        if let Some((number, row)) = self.row(log)
+            && let seqs = row.droppable(class, until)
+            && !seqs.is_empty()
+            && let Ok(seq) = self.end_of_bytes(number, class, seqs, bytes)
+        {
+            self.split_pack_early(BodyRef { block: BlockRef { log: number, seq }, class }, 0)?;
+        }
         let mut writing = self.writing.lock();
         self.heal(&mut writing)?;
         let Some((number, mut row)) = self.row(log) else { return Ok(0) };

@@ -8,6 +8,8 @@ pub const MISSING_RANGES_MAX: usize = 1_024;
 
 /// Bytes of a pack of class `logs`, unencoded. Merging or splitting one holds them in memory.
 pub const LOGS_PACK_BYTES_MAX: usize = 32 << 20;
+/// Consecutive blocks whose bodies of class `logs` can share a pack. A quiet node has only a few events in each.
+pub const LOGS_PACK_BLOCKS_MAX: u64 = 4_096;
 /// Bytes of one piece of a pack, unencoded. Larger ones compress better, but take longer to read a single event from.
 pub const PIECE_BYTES_MAX: usize = 6 << 20;
 

@@ -134,7 +134,8 @@ impl<E: Engine> KeyedStore<E> {
                 bodies
             }
         };
-        bodies.iter().find(|body| body.seq == at.block.seq).map(read).ok_or_else(|| self.corrupt_body(at, NOT_A_MEMBER))
+        let found = bodies.binary_search_by_key(&at.block.seq, |body| body.seq);
+        found.map(|number| read(&bodies[number])).map_err(|_| self.corrupt_body(at, NOT_A_MEMBER))
     }
 
     /// Whether the header lists the body.

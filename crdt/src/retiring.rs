@@ -47,13 +47,13 @@ impl<E: Engine> KeyedStore<E> {
         Ok(Retired { dropped, cleared })
     }
 
-    /// Splits the packs that span the ends of the ranges. That is slow, so other writers get the lock in between.
+    /// Splits the packs that span the ends of the ranges. That is slow, so it happens before the write lock is taken.
     fn split_packs_in_turn(&self, log: &LogId, class: Class, seqs: &[Range<u64>]) -> Result<(), CommitError> {
         let Some((number, row)) = self.row(log) else { return Ok(()) };
         let ends = seqs.iter().flat_map(|range| [range.start, range.end]);
         let cuts = ends.filter(|seq| *seq < row.chain.next_seq() && !row.has_dropped(class, *seq));
         for seq in middle_first(cuts) {
-            self.alone(|_| self.split_pack(BodyRef { block: BlockRef { log: number, seq }, class }, 0))?;
+            self.split_pack_early(BodyRef { block: BlockRef { log: number, seq }, class }, 0)?;
         }
         Ok(())
     }

@@ -84,7 +84,8 @@
 //!
 //! # Older formats
 //!
-//! - Format 8: no waivers. An older version must not open format 9: it would take their summaries for damaged ones.
+//! - Format 8: no waivers, and packs without summaries. An older version must not open format 9: it would take the
+//!   summaries of waivers and the new packs for damaged ones.
 //! - Format 7: also no pruned headers. An older version must not open format 8: it would take them for damaged ones.
 //! - Format 6: also, a pack is one piece in one row. An older version must not open format 7: it would take the new packs for
 //!   damaged bodies.

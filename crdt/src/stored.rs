@@ -20,7 +20,7 @@ use crate::body::Salts;
 use crate::error::BlockError;
 use crate::store::EncodedBody;
 
-pub(crate) use parts::{Checksum, PartBytes, Parts, checksum, put_blocks, put_piece, table_len};
+pub(crate) use parts::{Check, Checksum, PartBytes, Parts, checksum, put_blocks, put_head_parts, put_piece, table_len};
 pub use parts::{Codec, RawCodec};
 pub(crate) use slots::erased;
 
@@ -142,7 +142,7 @@ impl<'a> StoredBody<'a> {
             return Err(BlockError::damaged("it claims more than a body may hold, or nothing"));
         }
         let salts = slots::get(&mut reader, version, count).ok_or_else(cut_off)?;
-        let parts = Parts::parse(bytes, reader)?;
+        let parts = Parts::parse(bytes, reader, Check::Blake3)?;
         let (salts, holes) = salts.map_err(BlockError::damaged)?;
         let is_columnar = version >= COLUMNS_WITH_SEED;
         let plain_max = if is_columnar { COLUMN_BYTES_MAX } else { frames::plain_bytes_max(count, raw_len) };

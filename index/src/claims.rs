@@ -3,10 +3,12 @@
 //! Which bodies share a pack becomes known only when one of them is read. Its reader then claims the others, so that
 //! the pack is decoded once, and whoever reaches their postings later skips them.
 
+use std::ops::Range;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use vigil_columns::{BodyColumns, Member};
+use vigil_model::LogNumber;
 
 use crate::Posting;
 use crate::plan::ReadingOrder;
@@ -20,17 +22,20 @@ pub(crate) struct Claims {
     claiming: Mutex<()>,
     /// Indexes of the postings in reading order.
     order: Vec<u32>,
+    /// Postings that the query admits although none of their rows matches, sorted by body.
+    ruled_out: Vec<Posting>,
 }
 
 impl Claims {
-    /// `postings` must be sorted by body.
-    pub(crate) fn new(postings: Vec<Posting>, reading: ReadingOrder) -> Claims {
+    /// Both lists must be sorted by body.
+    pub(crate) fn new(postings: Vec<Posting>, ruled_out: Vec<Posting>, reading: ReadingOrder) -> Claims {
         let mut order: Vec<_> =
             postings.iter().zip(0..).map(|(posting, n)| (reading.urgency(posting.first, posting.last), n)).collect();
         order.sort_unstable();
         let claimed = postings.iter().map(|_| AtomicBool::new(false)).collect();
         Claims {
             postings,
+            ruled_out,
             claimed,
             claiming: Mutex::default(),
             order: order.into_iter().rev().map(|(_, n)| n).collect(),
@@ -39,6 +44,10 @@ impl Claims {
 
     pub(crate) fn len(&self) -> usize {
         self.order.len()
+    }
+
+    pub(crate) fn bytes(&self) -> usize {
+        size_of_val(&self.postings[..]) + size_of_val(&self.ruled_out[..])
     }
 
     /// Returns the `n`th posting in reading order.
@@ -68,18 +77,32 @@ impl Claims {
     /// Claims the postings that `body`, which holds the `n`th one, can answer. They are in the order of their bodies.
     pub(crate) fn claim_members<'a>(&'a self, n: usize, body: &'a BodyColumns) -> Vec<(&'a Posting, &'a Member)> {
         let _alone = self.claiming.lock();
-        let log = self.get(n).at.block.log;
-        let (Some(first), Some(last)) = (body.members.first(), body.members.last()) else { return Vec::new() };
-        let position =
-            |seq| self.postings.partition_point(|posting| (posting.at.block.log, posting.at.block.seq) < (log, seq));
         let claim = |index: usize| {
             let posting = &self.postings[index];
             let member = body.member(posting.at.block.seq)?;
             (!self.claimed[index].swap(true, Ordering::Relaxed)).then_some((posting, member))
         };
-        let indexes = position(first.seq)..position(last.seq + 1);
+        let indexes = within(&self.postings, self.get(n).at.block.log, body);
         let mut claimed = Vec::with_capacity(indexes.len());
         claimed.extend(indexes.filter_map(claim));
         claimed
     }
+
+    /// Returns how many postings [`Claims::claim_members`] could claim at most.
+    pub(crate) fn count_within(&self, n: usize, body: &BodyColumns) -> usize {
+        within(&self.postings, self.get(n).at.block.log, body).len()
+    }
+
+    /// Like [`Claims::claim_members`] for the postings that are ruled out. They add nothing, so they need no claim.
+    pub(crate) fn ruled_out<'a>(&'a self, n: usize, body: &'a BodyColumns) -> Vec<(&'a Posting, &'a Member)> {
+        let postings = &self.ruled_out[within(&self.ruled_out, self.get(n).at.block.log, body)];
+        postings.iter().filter_map(|posting| Some((posting, body.member(posting.at.block.seq)?))).collect()
+    }
+}
+
+/// Returns the indexes of the sorted postings from the first member of `body` to its last.
+fn within(postings: &[Posting], log: LogNumber, body: &BodyColumns) -> Range<usize> {
+    let (Some(first), Some(last)) = (body.members.first(), body.members.last()) else { return 0..0 };
+    let position = |seq| postings.partition_point(|posting| (posting.at.block.log, posting.at.block.seq) < (log, seq));
+    position(first.seq)..position(last.seq + 1)
 }

@@ -7,6 +7,7 @@ mod columns;
 mod contenders;
 mod pieces;
 mod selected;
+mod summary;
 
 use std::sync::Arc;
 
@@ -15,6 +16,7 @@ use vigil_model::{Class, EventId, LogId, Record, Records, Timestamp, Value};
 use vigil_query::common::{Sited, Sites};
 use vigil_query::{Filter, Matcher, PermittedQuery};
 
+pub(crate) use self::pieces::PackShare;
 use crate::answer::{Problems, QueryStats};
 use crate::columns::{Census, ColumnPlan, Inputs, add_posting};
 use crate::gather::Gatherer;

@@ -7,13 +7,13 @@ use vigil_model::{Class, LogId, NodeId, Timestamp};
 use vigil_query::common::{Sited, Sites};
 use vigil_query::{Filter, Matcher, NoFields, PermittedQuery, TimeRange};
 
+use crate::candidates::Candidates;
 use crate::claims::Claims;
 use crate::cursor::{LogName, Position};
 use crate::evaluate::{Evaluator, Start};
 use crate::finish::wanted;
 use crate::limits::PAGE_ROWS_MAX;
 use crate::order::OrderKey;
-use crate::overlap::read_once;
 use crate::plan::{Plan, plan_hash};
 use crate::{Answer, BodySource, Cursor, Posting, Postings, Prune, QueryError, Resolved, SourceError, Supervisor};
 
@@ -212,10 +212,10 @@ impl Execution {
         select: Select<'_>,
     ) -> Result<Execution, QueryError> {
         let plan = &evaluator.plan;
-        let mut postings = gather(plan, evaluator.class, sources, select)?;
+        let Candidates { mut postings, ruled_out } = Candidates::find(&evaluator, sources, select)?;
         skip_other_sites(&mut postings, plan, &evaluator.sites, sources.bodies);
         Ok(Execution {
-            postings: Claims::new(postings, plan.reading_order()),
+            postings: Claims::new(postings, ruled_out, plan.reading_order()),
             partitions: sources.index.partitions(&plan.time),
             evaluator,
             resolved: resolved.clone(),
@@ -263,7 +263,7 @@ impl Execution {
 
     /// Returns the size of the list of bodies to read.
     pub fn postings_bytes(&self) -> usize {
-        self.postings.len() * size_of::<Posting>()
+        self.postings.bytes()
     }
 
     /// Returns the reason to stop before data that ends at `unread`, if any. `fresh` is the number of bytes that all
@@ -323,19 +323,4 @@ fn skip_other_sites(postings: &mut Vec<Posting>, plan: &Plan, sites: &Sites, bod
         let is_of_site = site_test(plan, sites);
         postings.retain(|posting| bodies.log_id(posting.at.block.log).is_none_or(&is_of_site));
     }
-}
-
-/// Returns the relevant postings of the index and the in-memory buffer, sorted by body.
-fn gather(plan: &Plan, class: Class, sources: Sources<'_>, select: Select<'_>) -> Result<Vec<Posting>, QueryError> {
-    let indexed = sources.index.local_seq();
-    let mut postings = sources.index.postings(&Prune::of(&plan.filter), class, &plan.time)?;
-    postings.extend(sources.tail.iter().filter(|posting| posting.local_seq > indexed));
-    postings.retain(|posting| posting.at.class == class && plan.time.overlaps(posting.first, posting.last));
-    select(&mut postings, &plan.time);
-    if let Some(event) = plan.only_event() {
-        let log = sources.bodies.log_number(event.log);
-        postings.retain(|posting| Some(posting.at.block.log) == log && posting.at.block.seq == event.seq);
-    }
-    read_once(&mut postings);
-    Ok(postings)
 }

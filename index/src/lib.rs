@@ -7,6 +7,7 @@
 mod aggregates;
 mod anomaly;
 mod answer;
+mod candidates;
 mod claims;
 mod columns;
 mod context;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use vigil_columns::{
-    BlockSource, BodyColumns, BodyData, ColumnError, Columns, Division, Member, Outline, PieceSource, Size,
+    BlockSource, BodyColumns, BodyData, ColumnError, Columns, Division, Member, Outline, PackSummary, PieceSource, Size,
 };
 use vigil_model::limits::{PACK_BYTES_MAX, PACK_RECORDS_MAX};
 use vigil_model::{BlockRef, BodyRef, Cause, Class, LogId, LogNumber, Records};
@@ -26,6 +26,7 @@ struct Pack {
     outlines: Vec<Outline>,
     map: Vec<u8>,
     pieces: Vec<Blocks>,
+    summary: Option<Vec<u8>>,
 }
 
 /// The blocks of a piece.
@@ -73,8 +74,9 @@ impl MemoryLog {
         self.packs.clear();
     }
 
-    /// Makes one block unreadable in every `nth` piece of each pack. Returns whether any has such a block.
+    /// Makes one block unreadable in every `nth` piece of each pack, and its summary. Returns whether any has such a block.
     pub fn damage_columns(&mut self, block: usize, nth: usize) -> bool {
+        self.packs.values_mut().flat_map(|pack| &mut pack.summary).for_each(Vec::clear);
         let mut exists = false;
         for piece in self.packs.values_mut().flat_map(|pack| pack.pieces.iter_mut().step_by(nth)) {
             piece.damaged = Some(block);
@@ -97,10 +99,15 @@ impl Pack {
         let rows = if bodies.len() == 1 { end } else { (2 * end).div_ceil(3).min(PACK_RECORDS_MAX) };
         let records: Vec<&Records> = bodies.iter().map(|(_, records)| *records).collect();
         let division = Division::of(&records, Size { rows, bytes: PACK_BYTES_MAX })?;
-        let mut pack = Pack { members, outlines: Vec::new(), map: division.map().to_vec(), pieces: Vec::new() };
+        let mut pack =
+            Pack { members, outlines: Vec::new(), map: division.map().to_vec(), pieces: Vec::new(), summary: None };
         for (outline, records) in division.pieces() {
             pack.outlines.push(outline);
             pack.pieces.push(Blocks { all: encode(&records)?.into(), damaged: None });
+        }
+        if bodies.len() > 1 {
+            let pieces: Vec<_> = (0..pack.pieces.len()).map(|piece| pack.open(piece).ok()).collect::<Option<_>>()?;
+            pack.summary = division.summarize(&pieces).ok();
         }
         Some(pack)
     }
@@ -113,6 +120,10 @@ impl PieceSource for Pack {
 
     fn map(&self) -> Result<Vec<u8>, ColumnError> {
         Ok(self.map.clone())
+    }
+
+    fn summary(&self) -> Result<Option<PackSummary>, ColumnError> {
+        self.summary.as_deref().map(PackSummary::open).transpose()
     }
 }
 

@@ -9,6 +9,7 @@ use std::ops::Range;
 use vigil_columns::BodyData;
 use vigil_model::limits::BLOCK_RECORDS_MAX;
 
+use crate::evaluate::PackShare;
 use crate::{BodySource, Cut, Execution, Partial, Posting};
 
 /// Rows in the first slice: about one page, so that fetching the newest rows reads little more than needed.
@@ -124,7 +125,12 @@ impl Execution {
                 let mut members = self.postings.claim_members(item, &pack);
                 let claimed = members.len() as u64;
                 members.retain(|(posting, _)| !evaluator.eval_unread(posting, partial));
-                evaluator.eval_pack(&pack, &members, log, bodies, partial);
+                let share = PackShare {
+                    members: &members,
+                    is_all: members.len() == self.postings.count_within(item, &pack),
+                    ruled_out: &self.postings.ruled_out(item, &pack),
+                };
+                evaluator.eval_pack(&pack, &share, log, bodies, partial);
                 return claimed;
             }
             Ok(Some(BodyData::Rows(records))) => Ok(Some(records)),

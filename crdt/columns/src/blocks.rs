@@ -3,7 +3,7 @@
 //! The directory describes a part by its length and, unless that is 0, its block number. It begins where the previous
 //! part of that block ended. A large part has its own block, so that a query decompresses little else. Small parts
 //! share blocks, because each block costs some bytes and they compress better together. Block number 0 means
-//! that the bytes follow in the directory itself, which only columns with a summary do.
+//! that the bytes follow in the directory itself, which occurs only in packs.
 
 use std::cell::{Cell, OnceCell};
 
@@ -82,7 +82,7 @@ impl Writer {
     /// Adds the column whose list was just written to the summary, if there is one.
     pub(crate) fn summarize(&mut self, column: &Written<'_>) {
         if let Some(summary) = &mut self.summary {
-            column.put_facts(self.last_text.map_or(&[], |(n, start)| &self.blocks[n][start..]), summary);
+            column.put_facts(self.last_text.take().map_or(&[], |(n, start)| &self.blocks[n][start..]), summary);
         }
     }
 

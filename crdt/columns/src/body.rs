@@ -11,7 +11,7 @@ use std::sync::Arc;
 use vigil_model::bytes::{MASK_BYTES, mask};
 use vigil_model::{Records, Timestamp};
 
-use crate::{ColumnError, Columns, Result, cached};
+use crate::{ColumnError, Columns, PackSummary, Result, cached};
 
 const WRONG_MAP: ColumnError = ColumnError::Malformed("the map does not match the pieces");
 
@@ -76,6 +76,10 @@ pub trait PieceSource {
     fn open(&self, piece: usize) -> Result<Columns>;
     /// Returns the piece of each position.
     fn map(&self) -> Result<Vec<u8>>;
+    /// Opens the summary of the pack, if it has one.
+    fn summary(&self) -> Result<Option<PackSummary>> {
+        Ok(None)
+    }
 }
 
 /// The source of a single piece.
@@ -135,6 +139,11 @@ impl BodyColumns {
     /// Returns the outline of each piece.
     pub fn outlines(&self) -> &[Outline] {
         &self.outlines
+    }
+
+    /// Opens the summary of the pack, if it has one. It also covers bodies that were removed from the members.
+    pub fn summary(&self) -> Result<Option<PackSummary>> {
+        self.source.summary()
     }
 
     /// Opens a piece, which reads its directory.

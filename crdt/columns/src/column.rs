@@ -9,7 +9,7 @@ use crate::blocks::Parser;
 use crate::list::StoredList;
 use crate::numbers::{Numbers, WRONG_CODE};
 use crate::summary::Facts;
-use crate::{ColumnError, Columns, HexTexts, List, Result, Templates, cached};
+use crate::{ColumnError, Columns, HexTexts, List, Result, Templates, addresses, cached};
 
 /// The type of a column's values. The numbers are part of the format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -166,16 +166,28 @@ impl<'a> Column<'a> {
         Some(Templates { stored, blocks: &self.table.blocks, texts: self.entries() })
     }
 
-    /// Returns the list as hexadecimal texts, if it is stored that way.
-    pub fn hex_texts(&self) -> Result<Option<HexTexts<'a>>> {
+    /// Whether the list is stored as hexadecimal texts.
+    pub fn is_hex(&self) -> bool {
+        matches!(self.stored.stored_list, StoredList::Hex(_))
+    }
+
+    /// Returns the `wanted` entries as hexadecimal texts, if they are stored that way. No others may be read from them.
+    pub fn hex_texts(&self, wanted: impl Iterator<Item = usize>) -> Result<Option<HexTexts<'a>>> {
         let StoredList::Hex(hex) = &self.stored.stored_list else { return Ok(None) };
-        self.locate(hex.open(&self.table.blocks, self.entries())).map(Some)
+        self.locate(hex.open(&self.table.blocks, self.entries(), wanted)).map(Some)
+    }
+
+    /// Returns the list as the numbers of IPv4 addresses, if it is stored that way.
+    pub fn addresses(&self) -> Result<Option<Vec<i64>>> {
+        let StoredList::Addresses(numbers) = &self.stored.stored_list else { return Ok(None) };
+        self.locate(numbers.read(&self.table.blocks, self.entries())).map(Some)
     }
 
     /// Whether `text` may occur in one of the column's texts, ignoring case. Decodes nothing.
     pub fn may_contain(&self, text: &str) -> bool {
         match &self.stored.stored_list {
             StoredList::Hex(hex) => !text.is_ascii() || hex.may_contain(text.as_bytes()),
+            StoredList::Addresses(_) => addresses::may_contain(text),
             StoredList::Texts(_) => self.stored.facts.letters.is_none_or(|letters| letters.spell(text.as_bytes())),
             _ => true,
         }

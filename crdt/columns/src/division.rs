@@ -12,8 +12,8 @@ use std::collections::BTreeMap;
 use vigil_model::{Record, Records, Timestamp};
 
 use self::labels::{Key, Labels};
-use crate::Outline;
 use crate::body::join;
+use crate::{Columns, Outline, pack_summary};
 
 /// Records from which the labels are chosen.
 const SAMPLES: usize = 512;
@@ -60,11 +60,9 @@ impl<'a> Division<'a> {
         if total.fits(piece_max) {
             return Some(Division { bodies, map: vec![0; total.rows] });
         }
-        let records = || bodies.iter().flat_map(|body| remaining(body));
-        let samples: Vec<_> = records().step_by(total.rows.div_ceil(SAMPLES)).filter_map(Record::view).collect();
-        let labels = Labels::choose(&samples);
+        let labels = Labels::choose(&samples(bodies, total.rows));
         let mut groups = Groups::new(piece_max.divided_by(GROUPS_PER_PIECE));
-        for record in records() {
+        for record in bodies.iter().flat_map(|body| remaining(body)) {
             groups.add(labels.key(Record::view(record)?), record.len());
         }
         Some(Division { bodies, map: groups.into_map(piece_max)? })
@@ -81,6 +79,11 @@ impl<'a> Division<'a> {
         (0..=last).map(|piece| self.piece(piece))
     }
 
+    /// Returns the [summary](crate::PackSummary) of the pack, given the columns of its pieces.
+    pub fn summarize(&self, pieces: &[Columns]) -> crate::Result<Vec<u8>> {
+        pack_summary::summarize(pieces, &labels::candidates(&samples(self.bodies, self.map.len())))
+    }
+
     fn piece(&self, piece: u8) -> (Outline, Records) {
         let mut map = self.map.iter();
         let mut records = Vec::new();
@@ -94,6 +97,11 @@ impl<'a> Division<'a> {
         let (first, last) = records.time_span().unwrap_or((Timestamp::MIN, Timestamp::MAX));
         (Outline { first, last, ends }, records)
     }
+}
+
+fn samples<'a>(bodies: &[&'a Records], rows: usize) -> Vec<Record<'a>> {
+    let records = bodies.iter().flat_map(|body| remaining(body));
+    records.step_by(rows.div_ceil(SAMPLES).max(1)).filter_map(Record::view).collect()
 }
 
 fn remaining(body: &Records) -> impl Iterator<Item = &[u8]> {

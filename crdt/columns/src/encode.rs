@@ -12,6 +12,8 @@ use crate::{Kind, list, numbers, put_count};
 
 /// Several times the number of columns of wide events.
 const GUESSES: usize = 1024;
+/// So many distinct numbers have codes of one byte.
+const FEW_NUMBERS: usize = 256;
 
 /// Encodes the records that are not erased, at most [`PACK_RECORDS_MAX`], and returns the uncompressed blocks.
 ///
@@ -29,6 +31,14 @@ pub fn encode_summarized(records: &Records) -> Option<Vec<Vec<u8>>> {
     writer.summary = Some(summary::start(&table.times));
     table.put(&mut writer)?;
     Some(writer.finish())
+}
+
+/// Like [`encode`], with all parts inside the directory, which is then the only block.
+pub(crate) fn encode_inline(records: &Records) -> Option<Vec<u8>> {
+    let mut writer = Writer::default();
+    writer.is_inline = true;
+    split(records)?.put(&mut writer)?;
+    Some(writer.directory)
 }
 
 fn split(records: &Records) -> Option<Table<'_>> {
@@ -161,13 +171,22 @@ impl<'a> Table<'a> {
 }
 
 impl OpenColumn<'_> {
+    /// Returns the size up to which a dictionary pays. A code is hardly shorter than a number.
+    fn entries_max(&self) -> usize {
+        let count = self.values.len();
+        match self.kind {
+            Kind::Integer | Kind::Float => (count / 3).max(FEW_NUMBERS).min(3 * count / 4),
+            Kind::Text | Kind::Time | Kind::Other => 3 * count / 4,
+        }
+    }
+
     fn put(&self, writer: &mut Writer, rows: usize) -> Option<()> {
         str::from_utf8(self.name).ok()?;
         put_count(&mut writer.directory, self.name.len());
         writer.directory.extend_from_slice(self.name);
         writer.directory.push(self.kind as u8);
         put_count(&mut writer.directory, self.values.len());
-        let Some((entries, codes)) = dictionary(&self.values) else {
+        let Some((entries, codes)) = dictionary(&self.values, self.entries_max()) else {
             put_count(&mut writer.directory, 0);
             return put_list(writer, &Written { kind: self.kind, rows, entries: &self.values, codes: None });
         };
@@ -178,18 +197,19 @@ impl OpenColumn<'_> {
 }
 
 fn put_list(writer: &mut Writer, column: &Written<'_>) -> Option<()> {
-    writer.is_inline = writer.summary.is_some() && column.is_inline();
+    let was_inline = writer.is_inline;
+    writer.is_inline |= writer.summary.is_some() && column.is_inline();
     list::put(writer, column.kind, column.entries)?;
-    writer.is_inline = false;
+    writer.is_inline = was_inline;
     writer.summarize(column);
     Some(())
 }
 
 /// Returns the distinct values and the code of each value, or `None` if too few values repeat.
-fn dictionary<'a>(values: &[&'a [u8]]) -> Option<(Vec<&'a [u8]>, Vec<i64>)> {
+fn dictionary<'a>(values: &[&'a [u8]], entries_max: usize) -> Option<(Vec<&'a [u8]>, Vec<i64>)> {
     // At first most values are new even if they repeat later, so they get a head start.
     let head_start = (values.len() / 8).max(64);
-    let mut numbering = Numbering::new(values.len());
+    let mut numbering = Numbering::new(entries_max + 1);
     let mut entries: Vec<&[u8]> = Vec::with_capacity(values.len().min(head_start));
     let mut codes = Vec::with_capacity(values.len());
     for run in values.chunk_by(|a, b| std::ptr::eq(*a, *b)) {
@@ -198,9 +218,9 @@ fn dictionary<'a>(values: &[&'a [u8]]) -> Option<(Vec<&'a [u8]>, Vec<i64>)> {
             entries.push(run[0]);
         }
         codes.extend(std::iter::repeat_n(i64::from(code), run.len()));
-        if entries.len() > head_start + codes.len() / 2 {
+        if entries.len() > entries_max.min(head_start + codes.len() / 2) {
             return None;
         }
     }
-    (4 * entries.len() <= 3 * values.len()).then_some((entries, codes))
+    Some((entries, codes))
 }

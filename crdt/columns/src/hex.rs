@@ -2,15 +2,17 @@
 //! bits per digit.
 //!
 //! ```text
-//! pattern length │ pattern │ digits: part
+//! pattern length │ pattern │ digits: a part for each page
 //! ```
 //! The pattern is the common ASCII text, with byte 0xff wherever texts differ. Each text's digits fill whole bytes,
-//! high half first.
+//! high half first. In columns with a summary, a page has [`PAGE_TEXTS`] texts; in others, there is only one.
 
 use crate::blocks::{Blocks, Content, Parser, Part, Writer};
 use crate::strings::Strings;
 use crate::{ColumnError, Result, put_count};
 
+/// Ids do not compress, so pages cost little. A search loads only those with wanted rows.
+pub(crate) const PAGE_TEXTS: usize = 1_024;
 const DIGITS: &[u8; 16] = b"0123456789abcdef";
 /// Marks a position of the pattern where texts differ.
 const VARIES: u8 = 0xff;
@@ -79,10 +81,11 @@ impl Encoded {
         (seen < 16).then_some(Encoded { pattern, digits })
     }
 
-    pub(crate) fn put(&self, writer: &mut Writer) {
+    pub(crate) fn put(&self, writer: &mut Writer, page_texts: usize) {
         put_count(&mut writer.directory, self.pattern.len());
         writer.directory.extend_from_slice(&self.pattern);
-        writer.put_part(Content::Numbers, &self.digits);
+        let width = varying(&self.pattern).len().div_ceil(2);
+        self.digits.chunks(page_texts * width).for_each(|page| writer.put_part(Content::Numbers, page));
     }
 }
 
@@ -93,13 +96,17 @@ fn varying(pattern: &[u8]) -> Vec<usize> {
 /// The description of encoded texts.
 pub(crate) struct StoredHex {
     pattern: Vec<u8>,
-    digits: Part,
+    pages: Vec<Part>,
+    /// A page has two to the power of this many texts.
+    page_bits: u32,
 }
 
 impl StoredHex {
-    pub(crate) fn parse(parser: &mut Parser<'_>) -> Option<StoredHex> {
+    /// `page_texts` is a power of two.
+    pub(crate) fn parse(parser: &mut Parser<'_>, count: usize, page_texts: usize) -> Option<StoredHex> {
         let pattern = parser.reader.sized().filter(|pattern| pattern.len() <= PATTERN_BYTES_MAX)?;
-        Some(StoredHex { pattern: pattern.to_vec(), digits: parser.part()? })
+        let pages = (0..count.div_ceil(page_texts)).map(|_| parser.part()).collect::<Option<_>>()?;
+        Some(StoredHex { pattern: pattern.to_vec(), pages, page_bits: page_texts.ilog2() })
     }
 
     /// Whether `part` can occur in one of the texts, ignoring ASCII case.
@@ -108,17 +115,29 @@ impl StoredHex {
         part.len() <= self.pattern.len() && part.iter().all(|byte| byte.is_ascii_hexdigit() || is_common(byte))
     }
 
-    pub(crate) fn open<'a>(&'a self, blocks: &'a Blocks, count: usize) -> Result<HexTexts<'a>> {
-        let digits = blocks.part(self.digits)?;
+    /// Loads the pages of the `wanted` texts.
+    pub(crate) fn open<'a>(
+        &'a self,
+        blocks: &'a Blocks,
+        count: usize,
+        wanted: impl Iterator<Item = usize>,
+    ) -> Result<HexTexts<'a>> {
         let varying = varying(&self.pattern);
-        if varying.is_empty() || digits.len() != count * varying.len().div_ceil(2) {
-            return Err(ColumnError::Malformed("the count of hexadecimal digits is wrong"));
+        let mut pages: Vec<&[u8]> = vec![&[]; self.pages.len()];
+        for page in wanted.map(|n| n >> self.page_bits) {
+            if pages[page].is_empty() {
+                pages[page] = blocks.part(self.pages[page])?;
+                let texts = (count - (page << self.page_bits)).min(1 << self.page_bits);
+                if varying.is_empty() || pages[page].len() != texts * varying.len().div_ceil(2) {
+                    return Err(ColumnError::Malformed("the count of hexadecimal digits is wrong"));
+                }
+            }
         }
-        Ok(HexTexts { pattern: &self.pattern, varying, digits })
+        Ok(HexTexts { pattern: &self.pattern, varying, pages, page_bits: self.page_bits })
     }
 
     pub(crate) fn read(&self, blocks: &Blocks, count: usize) -> Result<Strings> {
-        let texts = self.open(blocks, count)?;
+        let texts = self.open(blocks, count, (0..count).step_by(PAGE_TEXTS))?;
         blocks.charge_text(self.pattern.len() * count)?;
         let mut bytes = self.pattern.repeat(count);
         bytes.chunks_exact_mut(self.pattern.len()).enumerate().for_each(|(n, text)| texts.fill(n, text));
@@ -130,7 +149,9 @@ impl StoredHex {
 pub struct HexTexts<'a> {
     pattern: &'a [u8],
     varying: Vec<usize>,
-    digits: &'a [u8],
+    /// Empty if none of its texts is wanted.
+    pages: Vec<&'a [u8]>,
+    page_bits: u32,
 }
 
 impl HexTexts<'_> {
@@ -144,17 +165,22 @@ impl HexTexts<'_> {
         self.pattern
     }
 
-    /// Returns the texts that equal `text`, by comparing their packed digits.
-    pub fn equal_to(&self, text: &[u8]) -> Vec<usize> {
+    /// Returns the digits that `text` would be stored as, or `None` if it does not fit the pattern.
+    pub fn pack(&self, text: &[u8]) -> Option<Vec<u8>> {
         let fits = |(common, byte): (&u8, &u8)| if *common == VARIES { DIGITS.contains(byte) } else { common == byte };
         if text.len() != self.pattern.len() || !self.pattern.iter().zip(text).all(fits) {
-            return Vec::new();
+            return None;
         }
         let value = |at: &usize| VALUES[usize::from(text[*at])];
-        let packed: Vec<u8> =
-            self.varying.chunks(2).map(|pair| value(&pair[0]) << 4 | pair.get(1).map_or(0, value)).collect();
-        let texts = self.digits.chunks_exact(packed.len()).enumerate();
-        texts.filter(|(_, digits)| digits.last() == packed.last() && *digits == packed).map(|(n, _)| n).collect()
+        Some(self.varying.chunks(2).map(|pair| value(&pair[0]) << 4 | pair.get(1).map_or(0, value)).collect())
+    }
+
+    /// Returns the stored digits of text `n`.
+    #[inline]
+    pub fn digits(&self, n: usize) -> &[u8] {
+        let width = self.varying.len().div_ceil(2);
+        let page = n >> self.page_bits;
+        &self.pages[page][(n - (page << self.page_bits)) * width..][..width]
     }
 
     /// Appends text `n`.
@@ -168,9 +194,8 @@ impl HexTexts<'_> {
     /// Turns a copy of the pattern into text `n`.
     #[inline]
     fn fill(&self, n: usize, text: &mut [u8]) {
-        let width = self.varying.len().div_ceil(2);
-        let pairs = self.digits[n * width..][..width].iter().map(|byte| PAIRS[usize::from(*byte)]);
-        if self.varying.len() == text.len() && text.len() == 2 * width {
+        let pairs = self.digits(n).iter().map(|byte| PAIRS[usize::from(*byte)]);
+        if self.varying.len() == text.len() && text.len() == 2 * pairs.len() {
             return text.as_chunks_mut().0.iter_mut().zip(pairs).for_each(|(place, pair)| *place = pair);
         }
         for (places, [high, low]) in self.varying.chunks(2).zip(pairs) {

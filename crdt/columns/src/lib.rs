@@ -19,6 +19,7 @@
 //! Columns are sorted by name, then kind. The list holds the dictionary's entries or, without one, the values. See
 //! `list.rs` for lists, `numbers.rs` for numbers, and `blocks.rs` for how they refer to the other blocks.
 
+mod addresses;
 mod blocks;
 mod body;
 mod column;
@@ -28,6 +29,7 @@ mod hex;
 mod intern;
 mod list;
 mod numbers;
+mod pack_summary;
 mod read;
 mod split;
 mod strings;
@@ -42,9 +44,10 @@ pub use division::{Division, Size};
 pub use encode::{encode, encode_summarized};
 pub use hex::HexTexts;
 pub use list::List;
+pub use pack_summary::{FieldTotal, PackSummary};
 pub use read::Columns;
 pub use strings::Texts;
-pub use templates::{ExcerptBuilder, Landmark, Templates, TextBuilder, Variables};
+pub use templates::{ExcerptBuilder, Landmark, Templates, TextBuilder, Variables, folds_to_ascii};
 pub use vigil_model::bytes::is_word_byte;
 
 /// An error in reading columns. The body must be fetched again from a peer or a backup.

@@ -3,25 +3,29 @@
 //! ```text
 //! integer, time: numbers
 //! float:         decimal places, or 255 for IEEE 754 bits │ numbers
-//! text:          0 │ strings, or 1 │ hexadecimal texts (`hex.rs`), or 2 or 3 │ templates (`templates.rs`)
+//! text:          0 │ strings, or 1 or 5 │ hexadecimal texts (`hex.rs`), or 2, 3 or 4 │ templates (`templates.rs`),
+//!                or 6 │ IPv4 addresses: numbers
 //! other:         strings, each a tag and a value as in a record
 //! ```
 
 use vigil_model::{Reader, Timestamp, Value, unzigzag};
 
-use crate::blocks::{Blocks, Parser, Writer};
+use crate::blocks::{Blocks, Parser, Part, Writer};
 use crate::hex::{self, StoredHex};
 use crate::numbers::{self, Numbers};
 use crate::strings::{self, StoredStrings, Strings, Texts};
 use crate::templates::{self, StoredTemplates, Templates};
 use crate::variables::Layout;
-use crate::{ColumnError, Kind, Result};
+use crate::{ColumnError, Kind, Result, addresses};
 
 const PLAIN: u8 = 0;
 const HEX: u8 = 1;
 const TEMPLATES: u8 = 2;
-/// Only in columns with a summary.
+/// This and the following occur only in columns with a summary.
 const TEMPLATES_BY_PLACEHOLDER: u8 = 3;
+const TEMPLATES_WITH_FILTER: u8 = 4;
+const HEX_IN_PAGES: u8 = 5;
+const ADDRESSES: u8 = 6;
 const FLOAT_BITS: u8 = 255;
 const POWERS_OF_TEN: [f64; 10] = [1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
 
@@ -58,12 +62,16 @@ fn put_floats(writer: &mut Writer, bits: &[i64]) {
 }
 
 fn put_texts(writer: &mut Writer, texts: &[&[u8]]) {
-    if let Some(encoded) = hex::Encoded::of(texts) {
-        writer.directory.push(HEX);
-        encoded.put(writer);
+    let has_summary = writer.summary.is_some();
+    if has_summary && let Some(addresses) = addresses::numbers_of(texts) {
+        writer.directory.push(ADDRESSES);
+        numbers::put(writer, &addresses);
+    } else if let Some(encoded) = hex::Encoded::of(texts) {
+        writer.directory.push(if has_summary { HEX_IN_PAGES } else { HEX });
+        encoded.put(writer, if has_summary { hex::PAGE_TEXTS } else { texts.len() });
     } else if templates::suits(texts) {
-        let layout = if writer.summary.is_some() { Layout::ByPlaceholder } else { Layout::ByText };
-        writer.directory.push(if layout == Layout::ByText { TEMPLATES } else { TEMPLATES_BY_PLACEHOLDER });
+        let layout = if has_summary { Layout::ByPlaceholder } else { Layout::ByText };
+        writer.directory.push(if has_summary { TEMPLATES_WITH_FILTER } else { TEMPLATES });
         templates::put(writer, texts, layout);
     } else {
         writer.directory.push(PLAIN);
@@ -79,6 +87,7 @@ pub(crate) enum StoredList {
     Floats(Option<f64>, Numbers),
     Texts(StoredStrings),
     Hex(StoredHex),
+    Addresses(Numbers),
     Templates(Box<StoredTemplates>),
     Others(StoredStrings),
 }
@@ -94,10 +103,13 @@ impl StoredList {
             },
             Kind::Text => match parser.reader.u8()? {
                 PLAIN => StoredList::Texts(StoredStrings::parse(parser)?),
-                HEX => StoredList::Hex(StoredHex::parse(parser)?),
-                TEMPLATES => StoredList::Templates(Box::new(StoredTemplates::parse(parser, count, Layout::ByText)?)),
-                TEMPLATES_BY_PLACEHOLDER => {
-                    StoredList::Templates(Box::new(StoredTemplates::parse(parser, count, Layout::ByPlaceholder)?))
+                HEX => StoredList::Hex(StoredHex::parse(parser, count, count.next_power_of_two())?),
+                HEX_IN_PAGES => StoredList::Hex(StoredHex::parse(parser, count, hex::PAGE_TEXTS)?),
+                ADDRESSES => StoredList::Addresses(Numbers::parse(parser)?),
+                form @ (TEMPLATES | TEMPLATES_BY_PLACEHOLDER | TEMPLATES_WITH_FILTER) => {
+                    let layout = if form == TEMPLATES { Layout::ByText } else { Layout::ByPlaceholder };
+                    let filter = if form == TEMPLATES_WITH_FILTER { parser.part()? } else { Part::default() };
+                    StoredList::Templates(Box::new(StoredTemplates::parse(parser, count, layout, filter)?))
                 }
                 _ => return None,
             },
@@ -116,6 +128,9 @@ impl StoredList {
             }
             StoredList::Texts(strings) => List::Texts(strings.read(blocks, count)?.into_texts()?),
             StoredList::Hex(hex) => List::Texts(hex.read(blocks, count)?.into_texts()?),
+            StoredList::Addresses(numbers) => {
+                List::Texts(addresses::texts_of(&numbers.read(blocks, count)?).into_texts()?)
+            }
             StoredList::Templates(stored) => List::Texts(expand(Templates { stored, blocks, texts: count })?),
             StoredList::Others(strings) => List::Others(checked(strings.read(blocks, count)?)?),
         })

@@ -5,7 +5,11 @@
 //! ```
 //! A value is `least + scale · n`; with deltas, that is added to the previous value, and for the first to `start`. Part
 //! `k` holds byte `k` of every `n`, so that bytes of like magnitude are compressed together. Arithmetic wraps.
+//!
+//! In columns with a summary, the last part may have only 1, 2 or 4 bits for each value; the high half of `width` then
+//! has that number. The first values fill the lowest bits of all its bytes, the next ones the bits above, and so on.
 
+use std::borrow::Cow;
 use std::ops::Range;
 
 use vigil_model::{put_varint, unzigzag, zigzag};
@@ -14,6 +18,9 @@ use crate::blocks::{Blocks, Content, Parser, Writer};
 use crate::{ColumnError, Result};
 
 pub(crate) const WRONG_CODE: ColumnError = ColumnError::Malformed("a code is out of range");
+
+/// Fewer values keep whole bytes.
+const PACKED_VALUES_MIN: usize = 32;
 
 /// Writes `values`. The reader must know their count.
 pub(crate) fn put(writer: &mut Writer, values: &[i64]) {
@@ -49,14 +56,47 @@ fn put_offsets(writer: &mut Writer, least: i64, range: u64, mut offsets: Vec<u64
     if scale > 1 {
         offsets.iter_mut().for_each(|offset| *offset /= scale);
     }
-    let width = (u64::BITS - (range / scale).leading_zeros()).div_ceil(8);
+    let bits = u64::BITS - (range / scale).leading_zeros();
+    let width = bits.div_ceil(8);
+    let is_packed = writer.summary.is_some() && offsets.len() >= PACKED_VALUES_MIN && (1..=4).contains(&(bits % 8));
+    let packed_bits = if is_packed { (bits % 8).next_power_of_two() as u8 } else { 0 };
     put_varint(&mut writer.directory, zigzag(least));
     put_varint(&mut writer.directory, scale);
-    writer.directory.push(width as u8);
+    writer.directory.push(packed_bits << 4 | width as u8);
     for byte in 0..width {
-        let plane: Vec<u8> = offsets.iter().map(|offset| (offset >> (8 * byte)) as u8).collect();
+        let mut plane: Vec<u8> = offsets.iter().map(|offset| (offset >> (8 * byte)) as u8).collect();
+        if is_packed && byte + 1 == width {
+            plane = pack(&plane, packed_bits);
+        }
         writer.put_part(Content::Numbers, &plane);
     }
+}
+
+/// Among bytes of few distinct values, a compressor finds many chance repetitions, which are slow to decode.
+fn pack(values: &[u8], bits: u8) -> Vec<u8> {
+    let mut packed = vec![0; packed_len(values.len(), bits)];
+    for (values, shift) in values.chunks(packed.len()).zip(shifts(bits)) {
+        packed.iter_mut().zip(values).for_each(|(byte, value)| *byte |= value.wrapping_shl(shift));
+    }
+    packed
+}
+
+fn unpack(packed: &[u8], bits: u8, count: usize) -> Vec<u8> {
+    let mask = (1 << bits) - 1;
+    let mut values = Vec::with_capacity(count.next_multiple_of(8));
+    for shift in shifts(bits) {
+        values.extend(packed.iter().map(|byte| byte.wrapping_shr(shift) & mask));
+    }
+    values.truncate(count);
+    values
+}
+
+fn packed_len(count: usize, bits: u8) -> usize {
+    (count * usize::from(bits)).div_ceil(8)
+}
+
+fn shifts(bits: u8) -> impl Iterator<Item = u32> {
+    (0..u8::BITS).step_by(usize::from(bits))
 }
 
 /// Returns the greatest common divisor of values that are not all 0.
@@ -83,6 +123,8 @@ pub(crate) struct Numbers {
     scale: i64,
     /// Positions in [`Blocks::planes`].
     planes: Range<u32>,
+    /// The bits of each value in the last plane, or 0 for whole bytes.
+    packed_bits: u8,
 }
 
 impl Numbers {
@@ -94,34 +136,51 @@ impl Numbers {
         };
         let least = unzigzag(parser.reader.varint()?);
         let scale = parser.reader.varint()? as i64;
-        let width = parser.reader.u8().filter(|width| *width <= 8)?;
+        let widths = parser.reader.u8()?;
+        let (packed_bits @ (0 | 1 | 2 | 4), width @ 0..=8) = (widths >> 4, widths & 15) else { return None };
         let first = parser.planes.len() as u32;
         for _ in 0..width {
             let plane = parser.part()?;
             parser.planes.push(plane);
         }
         let planes = first..first + u32::from(width);
-        Some(Numbers { start, least, scale, planes })
+        Some(Numbers { start, least, scale, planes, packed_bits })
     }
 
     /// Decodes `count` numbers.
     pub(crate) fn read(&self, blocks: &Blocks, count: usize) -> Result<Vec<i64>> {
-        let mut values = vec![0_i64; count];
-        for byte in 0..self.planes.len() {
+        let low = self.four_planes(blocks, 0, count)?;
+        if self.planes.len() <= 4 {
+            return Ok(self.values_of(low.iter().map(|low| i64::from(*low))));
+        }
+        let high = self.four_planes(blocks, 4, count)?;
+        Ok(self.values_of(low.iter().zip(&high).map(|(low, high)| i64::from(*high) << 32 | i64::from(*low))))
+    }
+
+    /// Joins up to four planes. Twice as many of these numbers as of whole ones fit a vector register.
+    fn four_planes(&self, blocks: &Blocks, first: usize, count: usize) -> Result<Vec<u32>> {
+        let mut joined = vec![0_u32; count];
+        for byte in (first..self.planes.len().min(first + 4)).rev() {
             let plane = self.plane(blocks, byte, count)?;
-            values.iter_mut().zip(plane).for_each(|(value, bits)| *value |= i64::from(*bits) << (8 * byte));
+            joined.iter_mut().zip(&*plane).for_each(|(value, bits)| *value = *value << 8 | u32::from(*bits));
         }
-        if self.scale != 1 {
-            values.iter_mut().for_each(|value| *value = value.wrapping_mul(self.scale));
-        }
-        values.iter_mut().for_each(|value| *value = value.wrapping_add(self.least));
-        if let Some(mut sum) = self.start {
-            for value in &mut values {
-                sum = sum.wrapping_add(*value);
-                *value = sum;
+        Ok(joined)
+    }
+
+    fn values_of(&self, offsets: impl Iterator<Item = i64>) -> Vec<i64> {
+        let Numbers { start, least, scale, .. } = *self;
+        let value = move |offset: i64| offset.wrapping_mul(scale).wrapping_add(least);
+        match start {
+            None if scale == 1 => offsets.map(|offset| offset.wrapping_add(least)).collect(),
+            None => offsets.map(value).collect(),
+            Some(mut sum) => {
+                let add = move |offset| {
+                    sum = sum.wrapping_add(value(offset));
+                    sum
+                };
+                offsets.map(add).collect()
             }
         }
-        Ok(values)
     }
 
     /// Decodes only those of the `count` numbers that have these ascending indexes.
@@ -153,11 +212,15 @@ impl Numbers {
     pub(crate) fn read_codes(&self, blocks: &Blocks, count: usize, len: usize) -> Result<Vec<u16>> {
         // Only the low 16 bits of wrapping arithmetic matter, and four times as many of them fit a vector register.
         let mut codes = vec![0_u16; count];
-        for byte in 0..self.planes.len().min(2) {
+        for byte in (0..self.planes.len().min(2)).rev() {
             let plane = self.plane(blocks, byte, count)?;
-            codes.iter_mut().zip(plane).for_each(|(code, bits)| *code |= u16::from(*bits) << (8 * byte));
+            codes.iter_mut().zip(&*plane).for_each(|(code, bits)| *code = *code << 8 | u16::from(*bits));
         }
-        codes.iter_mut().for_each(|code| *code = code.wrapping_mul(self.scale as u16).wrapping_add(self.least as u16));
+        if (self.least, self.scale) != (0, 1) {
+            codes
+                .iter_mut()
+                .for_each(|code| *code = code.wrapping_mul(self.scale as u16).wrapping_add(self.least as u16));
+        }
         if let Some(start) = self.start {
             codes.iter_mut().fold(start as u16, |sum, code| {
                 *code = code.wrapping_add(sum);
@@ -168,8 +231,13 @@ impl Numbers {
         if in_range { Ok(codes) } else { Err(WRONG_CODE) }
     }
 
-    fn plane<'a>(&self, blocks: &'a Blocks, byte: usize, count: usize) -> Result<&'a [u8]> {
+    fn plane<'a>(&self, blocks: &'a Blocks, byte: usize, count: usize) -> Result<Cow<'a, [u8]>> {
         let plane = blocks.part(blocks.planes[self.planes.start as usize + byte])?;
-        if plane.len() == count { Ok(plane) } else { Err(ColumnError::Malformed("the count of numbers is wrong")) }
+        let packed_bits = if byte + 1 == self.planes.len() { self.packed_bits } else { 0 };
+        match packed_bits {
+            0 if plane.len() == count => Ok(plane.into()),
+            1.. if plane.len() == packed_len(count, packed_bits) => Ok(unpack(plane, packed_bits, count).into()),
+            _ => Err(ColumnError::Malformed("the count of numbers is wrong")),
+        }
     }
 }

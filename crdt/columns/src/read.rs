@@ -319,7 +319,7 @@ impl<'a> Cursor<'a> {
             Some(templates) if !column.has_dictionary() => {
                 Values::Templates(Box::new(column.locate(templates.builder())?), Vec::new())
             }
-            _ => match column.hex_texts()? {
+            _ => match column.hex_texts(codes.iter().map(|code| usize::from(*code)))? {
                 Some(texts) => Values::Hex(texts),
                 None => Values::List(column.list()?),
             },

@@ -29,12 +29,12 @@ impl StoredStrings {
 
     pub(crate) fn read(&self, blocks: &Blocks, count: usize) -> Result<Strings> {
         let bytes = blocks.part(self.bytes)?;
-        let mut ends = Vec::with_capacity(count);
         let mut end = 0_u64;
-        for length in self.lengths.read(blocks, count)? {
-            end = end.saturating_add(length as u64);
-            ends.push(end as u32);
-        }
+        let add = |length: &i64| {
+            end = end.saturating_add(*length as u64);
+            end as u32
+        };
+        let ends = self.lengths.read(blocks, count)?.iter().map(add).collect();
         if end != bytes.len() as u64 {
             return Err(ColumnError::Malformed("the lengths of strings do not add up"));
         }
@@ -86,9 +86,9 @@ impl Strings {
         let text = if self.bytes.is_ascii() {
             String::from_utf8(self.bytes).ok()
         } else {
-            simdutf8::basic::from_utf8(&self.bytes).ok().map(str::to_owned)
+            let is_divisible = |text: &&str| self.ends.iter().all(|end| text.is_char_boundary(*end as usize));
+            simdutf8::basic::from_utf8(&self.bytes).ok().filter(is_divisible).map(str::to_owned)
         };
-        let text = text.filter(|text| self.ends.iter().all(|end| text.is_char_boundary(*end as usize)));
         Ok(Texts { text: text.ok_or(ColumnError::Malformed("a text is not UTF-8"))?, ends: self.ends })
     }
 }

@@ -6,7 +6,8 @@
 //! boundaries stay as they were. A search for a word without digits therefore reads only the few distinct templates.
 //!
 //! ```text
-//! count of templates │ templates: strings │ template of each text: numbers
+//! with a filter: its bits (`grams.rs`): part
+//! │ count of templates │ templates: strings │ template of each text: numbers
 //! │ with a summary: least length for each template: numbers │ further length of each text: numbers
 //! │ numeric variables: part │ others: part
 //! ```
@@ -14,6 +15,7 @@
 //! [`Layout`] says.
 
 mod excerpts;
+mod grams;
 
 use std::cell::OnceCell;
 
@@ -27,6 +29,7 @@ use crate::variables::{
 };
 use crate::{ColumnError, Result, cached, put_count};
 pub use excerpts::{ExcerptBuilder, Landmark};
+pub use grams::folds_to_ascii;
 
 /// Shorter texts, or fewer bytes in all, are as small and as quick to search without templates.
 const AVERAGE_BYTES_MIN: usize = 24;
@@ -46,6 +49,9 @@ pub(crate) fn put(writer: &mut Writer, texts: &[&[u8]], layout: Layout) {
         codes.push(interner.intern(splitter.split(text)));
     }
     let templates = sort_templates(&interner.strings, &mut codes);
+    if layout == Layout::ByPlaceholder {
+        writer.put_part(Content::Numbers, &grams::filter_of(&interner.strings.bytes));
+    }
     put_count(&mut writer.directory, templates.len());
     strings::put(writer, &templates);
     numbers::put_small(writer, codes.iter().copied());
@@ -117,6 +123,7 @@ fn by_template(codes: &[u32], templates: usize) -> Vec<u32> {
 
 /// The description of encoded texts, and what has been decoded of them.
 pub(crate) struct StoredTemplates {
+    filter: Part,
     count: usize,
     stored_templates: StoredStrings,
     stored_codes: Numbers,
@@ -135,8 +142,14 @@ pub(crate) struct StoredTemplates {
 
 impl StoredTemplates {
     /// `texts` is the number of texts.
-    pub(crate) fn parse(parser: &mut Parser<'_>, texts: usize, layout: Layout) -> Option<StoredTemplates> {
+    pub(crate) fn parse(
+        parser: &mut Parser<'_>,
+        texts: usize,
+        layout: Layout,
+        filter: Part,
+    ) -> Option<StoredTemplates> {
         Some(StoredTemplates {
+            filter,
             count: parser.count().filter(|count| *count <= texts)?,
             stored_templates: StoredStrings::parse(parser)?,
             stored_codes: Numbers::parse(parser)?,
@@ -165,6 +178,11 @@ pub struct Templates<'a> {
 }
 
 impl<'a> Templates<'a> {
+    /// Whether `text` may occur in a template, ignoring colours and the case of ASCII letters. Decodes none of them.
+    pub fn may_contain(&self, text: &str) -> Result<bool> {
+        Ok(grams::may_contain(self.blocks.part(self.stored.filter)?, text))
+    }
+
     /// Returns the distinct templates.
     pub fn distinct(&self) -> Result<&'a Texts> {
         let stored = self.stored;

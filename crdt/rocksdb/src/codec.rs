@@ -13,6 +13,8 @@ const LEVEL: i32 = 1;
 const LARGE_PART_BYTES: usize = 512 * 1024;
 /// The hash table for large parts has two to the power of this many entries.
 const LARGE_HASH_LOG: u32 = 17;
+/// Shorter repetitions are mostly chance. They save little, and take most of the time of decompression.
+const MATCH_BYTES_MIN: u32 = 7;
 /// The codec number stored in every table of parts. It must never change.
 const NUMBER: u8 = 1;
 
@@ -39,11 +41,13 @@ struct Contexts {
 
 impl Contexts {
     fn new() -> std::io::Result<Contexts> {
+        let mut compressor = zstd::bulk::Compressor::new(LEVEL)?;
+        compressor.set_parameter(CParameter::MinMatch(MATCH_BYTES_MIN))?;
         let mut large_compressor = zstd::bulk::Compressor::new(LEVEL)?;
         large_compressor.set_parameter(CParameter::WindowLog(PACK_BYTES_MAX.ilog2()))?;
         large_compressor.set_parameter(CParameter::HashLog(LARGE_HASH_LOG))?;
         Ok(Contexts {
-            compressor: zstd::bulk::Compressor::new(LEVEL)?,
+            compressor,
             large_compressor,
             decompressor: zstd::bulk::Decompressor::new()?,
             scratch: Vec::new(),

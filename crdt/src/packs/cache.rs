@@ -58,7 +58,8 @@ impl PackCache {
 
     /// Returns a window with the member `seq` of a pack.
     pub(crate) fn get(&mut self, pack: BodyRef, seq: u64) -> Result<Arc<[PlainBody]>, Miss> {
-        let has_body = |window: &Window| window.pack == pack && window.bodies.iter().any(|body| body.seq == seq);
+        let has_body =
+            |window: &Window| window.pack == pack && window.bodies.binary_search_by_key(&seq, |body| body.seq).is_ok();
         let position = self.windows.iter().rposition(has_body);
         let Some(mut window) = position.and_then(|position| self.windows.remove(position)) else {
             return Err(Miss { pack, seq, window_bytes: self.window_bytes(pack), generation: self.generation });

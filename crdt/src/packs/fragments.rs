@@ -1,13 +1,13 @@
 //! Spreads the pieces of a pack over the rows of its stubs, and reads ranges of them back.
 
 use std::borrow::Cow;
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 use std::ops::Range;
 use std::rc::Rc;
 
 use vigil_model::BodyRef;
 
-use super::{STUB, STUB_WITH_FRAGMENT};
+use super::{FAR_STUB, FAR_STUB_WITH_FRAGMENT, STUB, STUB_WITH_FRAGMENT, at_seq};
 use crate::engine::{Engine, EngineError, Table};
 use crate::error::BlockError;
 use crate::rows;
@@ -36,76 +36,85 @@ pub(super) fn fragment_len(bytes: usize, stubs: usize) -> usize {
 
 /// Returns the row of a stub that lies `distance` blocks after its head.
 pub(super) fn stub(distance: u64, fragment: &[u8]) -> Vec<u8> {
-    let version = if fragment.is_empty() { STUB } else { STUB_WITH_FRAGMENT };
-    [&[version, distance as u8], fragment].concat()
+    let [low, high, ..] = distance.to_le_bytes();
+    let prefix: &[u8] = match (high, fragment) {
+        (0, []) => &[STUB, low],
+        (0, _) => &[STUB_WITH_FRAGMENT, low],
+        (_, []) => &[FAR_STUB, low, high],
+        (_, _) => &[FAR_STUB_WITH_FRAGMENT, low, high],
+    };
+    [prefix, fragment].concat()
 }
 
-/// Returns the fragment in the row of a stub. Only the checksums of the pieces tell whether it is the right one.
-pub(super) fn fragment_of(stub: &[u8]) -> Vec<u8> {
-    excerpt_of(stub, WHOLE)
-}
-
-fn excerpt_of(stub: &[u8], range: Range<usize>) -> Vec<u8> {
-    let fragment = stub.get(2..).unwrap_or_default();
+/// Returns as much of a range as the fragment in the row of a stub has. Only the checksums of the pieces tell whether it
+/// is the right one.
+pub(super) fn excerpt_of(stub: &[u8], distance: u64, range: Range<usize>) -> Vec<u8> {
+    let prefix_len = if distance <= u64::from(u8::MAX) { 2 } else { 3 };
+    let fragment = stub.get(prefix_len..).unwrap_or_default();
     fragment.get(range.start..range.end.min(fragment.len())).unwrap_or_default().to_vec()
 }
 
-/// Reads as much of a range as the fragment has.
-pub(super) fn read_fragment(engine: &impl Engine, at: BodyRef, range: Range<usize>) -> Result<Vec<u8>, EngineError> {
-    let excerpt = engine.read(Table::Body(at.class), &rows::block_key(at.block), |stub| excerpt_of(stub, range))?;
+/// Like [`excerpt_of`], for the member `seq` of the pack that begins with `first`.
+pub(super) fn read_fragment(
+    engine: &impl Engine,
+    first: BodyRef,
+    seq: u64,
+    range: Range<usize>,
+) -> Result<Vec<u8>, EngineError> {
+    let key = rows::block_key(at_seq(first, seq).block);
+    let excerpt = engine.read(Table::Body(first.class), &key, |stub| excerpt_of(stub, seq - first.block.seq, range))?;
     Ok(excerpt.unwrap_or_default())
 }
 
 /// Reads a range of the fragment with a given number.
 type Load = Box<dyn Fn(usize, Range<usize>) -> Result<Vec<u8>, EngineError>>;
 
-/// The fragments of a pack, each loaded on first use.
+/// The fragments of a pack. Most are needed for one short range, so each is loaded whole only when it is read again.
 pub(super) struct Fragments {
     len: usize,
-    loaded: Vec<OnceCell<Vec<u8>>>,
+    all: Vec<Fragment>,
     load: Load,
+}
+
+#[derive(Clone, Default)]
+struct Fragment {
+    was_read: Cell<bool>,
+    bytes: OnceCell<Vec<u8>>,
 }
 
 impl Fragments {
     pub(super) fn lazy(len: usize, count: usize, load: Load) -> Fragments {
-        Fragments { len, loaded: vec![OnceCell::new(); count], load }
+        Fragments { len, all: vec![Fragment::default(); count], load }
     }
 
     pub(super) fn loaded(len: usize, all: Vec<Vec<u8>>) -> Fragments {
-        Fragments { len, loaded: all.into_iter().map(OnceCell::from).collect(), load: Box::new(|_, _| Ok(Vec::new())) }
+        let all = all.into_iter().map(|bytes| Fragment { was_read: true.into(), bytes: bytes.into() }).collect();
+        Fragments { len, all, load: Box::new(|_, _| Ok(Vec::new())) }
     }
 
     /// Returns as much of a range as the fragment at its start holds.
-    fn front_of(&self, range: Range<usize>) -> Result<&[u8], BlockError> {
-        let cut_off = || BlockError::damaged("a fragment of its pack is missing or cut off");
+    fn front_of(&self, range: Range<usize>) -> Result<Cow<'_, [u8]>, BlockError> {
         let number = range.start / self.len;
-        let cell = self.loaded.get(number).ok_or_else(cut_off)?;
-        let fragment = match cell.get() {
-            Some(fragment) => fragment,
-            None => {
-                let fragment = (self.load)(number, WHOLE).map_err(|error| BlockError::damaged(error.why))?;
-                cell.get_or_init(|| fragment)
-            }
+        let start = range.start % self.len;
+        let end = self.len.min(start + range.len());
+        let load = |range| (self.load)(number, range).map_err(|error| BlockError::damaged(error.why));
+        let Some(fragment) = self.all.get(number) else { return Ok(Cow::default()) };
+        let bytes = match fragment.bytes.get() {
+            Some(bytes) => bytes,
+            None if fragment.was_read.replace(true) => load(WHOLE).map(|bytes| fragment.bytes.get_or_init(|| bytes))?,
+            None => return load(start..end).map(Cow::Owned),
         };
-        let start = range.start % self.len;
-        fragment.get(start..self.len.min(start + range.len())).ok_or_else(cut_off)
-    }
-
-    /// Copies the start of a range without loading its whole fragment. Returns nothing if that is loaded already.
-    fn peek(&self, range: Range<usize>) -> Result<Vec<u8>, BlockError> {
-        let number = range.start / self.len;
-        if self.loaded.get(number).is_none_or(|cell| cell.get().is_some()) {
-            return Ok(Vec::new());
-        }
-        let start = range.start % self.len;
-        (self.load)(number, start..self.len.min(start + range.len())).map_err(|error| BlockError::damaged(error.why))
+        Ok(bytes.get(start..end.min(bytes.len())).unwrap_or_default().into())
     }
 
     fn read(&self, range: Range<usize>) -> Result<Cow<'_, [u8]>, BlockError> {
-        let mut bytes = Cow::Borrowed(self.front_of(range.clone())?);
+        let mut bytes = self.front_of(range.clone())?;
         while bytes.len() < range.len() {
             let next = self.front_of(range.start + bytes.len()..range.end)?;
-            bytes.to_mut().extend_from_slice(next);
+            if next.is_empty() {
+                return Err(BlockError::damaged("a fragment of its pack is missing or cut off"));
+            }
+            bytes.to_mut().extend_from_slice(&next);
         }
         Ok(bytes)
     }
@@ -122,7 +131,7 @@ pub(super) struct PieceBytes {
 
 impl PieceBytes {
     pub(super) fn open(fragments: Rc<Fragments>, table: Range<usize>) -> Result<PieceBytes, BlockError> {
-        let front = fragments.peek(table.start..table.end + DIRECTORY_BYTES)?;
+        let front = fragments.front_of(table.start..table.end + DIRECTORY_BYTES)?.into_owned();
         Ok(PieceBytes { fragments, table, front })
     }
 

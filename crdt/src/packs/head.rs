@@ -4,14 +4,18 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use vigil_columns::{BodyColumns, ColumnError, Columns, Member, Outline, PieceSource};
+use vigil_columns::{BodyColumns, ColumnError, Columns, Member, Outline, PackSummary, PieceSource};
 use vigil_model::{BodyRef, Cause, Reader, SaltSeed, Timestamp};
 
-use super::fragments::{Fragments, PackError, PieceBytes, WHOLE, read_fragment};
-use super::{HEAD, PlainBody, UNDIVIDED, at_seq};
+use super::fragments::{Fragments, PackError, PieceBytes, WHOLE, excerpt_of, read_fragment};
+use super::{HEAD, PlainBody, UNDIVIDED, is_head};
 use crate::engine::Engine;
 use crate::error::BlockError;
-use crate::stored::{Checksum, Codec, Front, Parts, cut_off};
+use crate::stored::{Check, Checksum, Codec, Front, Parts, cut_off};
+
+/// The parts of a head.
+const MAP: usize = 0;
+const SUMMARY: usize = 1;
 
 /// Where a piece lies in the joined fragments.
 #[derive(Clone)]
@@ -71,8 +75,8 @@ pub(crate) struct StoredPack {
     seeds: Vec<SaltSeed>,
     /// `None` for an undivided pack.
     pieces: Option<PieceTable>,
-    /// The map, or the blocks of an undivided pack. The map is in the head, so that a query can tell which rows it has
-    /// evaluated even if the pack is split meanwhile.
+    /// The map and the summary, or the blocks of an undivided pack. The map is in the head, so that a query can tell
+    /// which rows it has evaluated even if the pack is split meanwhile.
     parts: Parts<Rc<[u8]>>,
     codec: &'static dyn Codec,
 }
@@ -82,35 +86,36 @@ impl StoredPack {
     pub(crate) fn parse(first: BodyRef, row: &[u8], codec: &'static dyn Codec) -> Result<StoredPack, BlockError> {
         let mut reader = Reader(row);
         let front = Front::parse(&mut reader)?;
-        if !matches!(front.version, HEAD | UNDIVIDED) || front.class != first.class {
+        if !is_head(row) || front.class != first.class {
             return Err(BlockError::damaged(format!("its pack at seq {} is gone", first.block.seq)));
         }
-        let (members, seeds) = parse_members(first.block.seq, &mut reader).ok_or_else(cut_off)?;
+        let (members, seeds) = parse_members(first.block.seq, front.version, &mut reader).ok_or_else(cut_off)?;
         let pieces = match front.version {
-            HEAD => Some(PieceTable::parse(&mut reader, members.len()).ok_or_else(cut_off)?),
-            _ => None,
+            UNDIVIDED => None,
+            _ => Some(PieceTable::parse(&mut reader, members.len()).ok_or_else(cut_off)?),
         };
-        let parts = Parts::parse(row, reader)?.to_shared();
+        let check = if front.version == HEAD { Check::Crc } else { Check::Blake3 };
+        let parts = Parts::parse(row, reader, check)?.to_shared();
         if members.last().is_none_or(|last| last.positions.end != front.count as usize) {
             return Err(BlockError::damaged("the members do not add up to their pack"));
         }
         Ok(StoredPack { first, raw_len: front.raw_len, members, seeds, pieces, parts, codec })
     }
 
-    fn stubs(&self) -> impl Iterator<Item = BodyRef> {
-        self.members[1..].iter().map(|member| at_seq(self.first, member.seq))
+    fn stubs(&self) -> impl Iterator<Item = u64> {
+        self.members[1..].iter().map(|member| member.seq)
     }
 
     /// Returns columns that read from the engine on demand. They fail like damaged ones once the pack is split.
     pub(crate) fn columns<E: Engine>(self, engine: Arc<E>) -> BodyColumns {
-        let stubs: Vec<BodyRef> = self.stubs().collect();
+        let stubs: Vec<u64> = self.stubs().collect();
         let Some(table) = self.pieces else {
             return self.parts.into_undivided(self.members, self.raw_len, self.codec);
         };
         let count = stubs.len();
-        let load = Box::new(move |number: usize, range| read_fragment(&*engine, stubs[number], range));
+        let load = Box::new(move |number: usize, range| read_fragment(&*engine, self.first, stubs[number], range));
         let fragments = Rc::new(Fragments::lazy(table.fragment_len, count, load));
-        let pieces = Pieces { extents: table.extents, fragments, map: self.parts, codec: self.codec };
+        let pieces = Pieces { extents: table.extents, fragments, head: self.parts, codec: self.codec };
         BodyColumns::new(self.members, table.outlines, Box::new(pieces))
     }
 
@@ -123,16 +128,23 @@ impl StoredPack {
             return Ok(self.parts.clone().into_undivided(self.members.clone(), self.raw_len, self.codec));
         };
         let fragments = Rc::new(Fragments::loaded(table.fragment_len, fragments));
-        let pieces = Pieces { extents: table.extents, fragments, map: self.parts.clone(), codec: self.codec };
+        let pieces = Pieces { extents: table.extents, fragments, head: self.parts.clone(), codec: self.codec };
         pieces.extents.iter().try_for_each(|extent| pieces.blocks(extent)?.check())?;
         Ok(BodyColumns::new(self.members.clone(), table.outlines, Box::new(pieces)))
     }
 
     /// Decodes the members with these numbers.
     pub(crate) fn bodies(&self, engine: &impl Engine, numbers: Range<usize>) -> Result<Vec<PlainBody>, PackError> {
-        let members = &self.members[numbers];
-        let columns = self.checked_columns(self.read_fragments(engine)?)?;
-        let records = columns.records(members).map_err(BlockError::from)?;
+        Ok(self.decode(self.read_fragments(engine)?, &self.members[numbers])?)
+    }
+
+    /// Returns the fragments in the rows of all members.
+    pub(super) fn fragments_in(&self, rows: &[Vec<u8>]) -> Vec<Vec<u8>> {
+        self.stubs().zip(&rows[1..]).map(|(seq, row)| excerpt_of(row, seq - self.first.block.seq, WHOLE)).collect()
+    }
+
+    pub(super) fn decode(&self, fragments: Vec<Vec<u8>>, members: &[Member]) -> Result<Vec<PlainBody>, BlockError> {
+        let records = self.checked_columns(fragments)?.records(members)?;
         let body = |(member, records): (&Member, _)| PlainBody { seq: member.seq, seed: self.seed(member), records };
         Ok(members.iter().zip(records).map(body).collect())
     }
@@ -145,7 +157,7 @@ impl StoredPack {
         let mut fragments = Vec::new();
         let Some(table) = &self.pieces else { return Ok(fragments) };
         for stub in self.stubs() {
-            let fragment = read_fragment(engine, stub, WHOLE)?;
+            let fragment = read_fragment(engine, self.first, stub, WHOLE)?;
             let is_last = fragment.len() < table.fragment_len;
             fragments.push(fragment);
             if is_last {
@@ -156,13 +168,14 @@ impl StoredPack {
     }
 }
 
-fn parse_members(first_seq: u64, reader: &mut Reader<'_>) -> Option<(Vec<Member>, Vec<SaltSeed>)> {
+fn parse_members(first_seq: u64, version: u8, reader: &mut Reader<'_>) -> Option<(Vec<Member>, Vec<SaltSeed>)> {
     let count = usize::from(reader.u16()?);
     let mut members = Vec::with_capacity(count);
     let mut seeds = Vec::with_capacity(count);
     let mut end = 0;
     for number in 0..count {
-        let seq = first_seq + u64::from(reader.u8()?);
+        let distance = if version == HEAD { reader.u16()? } else { u16::from(reader.u8()?) };
+        let seq = first_seq + u64::from(distance);
         let start = end;
         end += usize::from(reader.u16()?);
         members.push(Member { number, seq, positions: start..end, holes: Vec::new() });
@@ -174,7 +187,7 @@ fn parse_members(first_seq: u64, reader: &mut Reader<'_>) -> Option<(Vec<Member>
 struct Pieces {
     extents: Vec<Extent>,
     fragments: Rc<Fragments>,
-    map: Parts<Rc<[u8]>>,
+    head: Parts<Rc<[u8]>>,
     codec: &'static dyn Codec,
 }
 
@@ -185,7 +198,7 @@ impl Pieces {
         if !table.ends_with(&extent.checksum) {
             return Err(BlockError::damaged("a piece does not belong to its pack"));
         }
-        Parts::with_table(&table, bytes)
+        Parts::with_table(&table, self.head.check, bytes)
     }
 }
 
@@ -196,7 +209,12 @@ impl PieceSource for Pieces {
     }
 
     fn map(&self) -> Result<Vec<u8>, ColumnError> {
-        self.map.plain(0, self.codec).map_err(unreadable)
+        self.head.plain(MAP, self.codec).map_err(unreadable)
+    }
+
+    fn summary(&self) -> Result<Option<PackSummary>, ColumnError> {
+        let open = || PackSummary::open(&self.head.plain(SUMMARY, self.codec).map_err(unreadable)?);
+        (SUMMARY < self.head.count()).then(open).transpose()
     }
 }
 

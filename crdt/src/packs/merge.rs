@@ -6,7 +6,8 @@
 //! One step does the following:
 //!
 //! 1. It collects *runs* from the entries of the local sequence alone, without reading a body.
-//! 2. It reads the bodies of each finished run and encodes them as packs, without the write lock.
+//! 2. It reads the bodies of each finished run and encodes them as packs, without the write lock. Small packs before
+//!    the run may join it (`growth.rs`).
 //! 3. Under the write lock, it checks that the rows have not changed since, and replaces them.
 //! 4. It stores its progress, and offers the engine the replaced rows for compaction.
 
@@ -14,11 +15,12 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use vigil_columns::Size;
-use vigil_model::limits::{PACK_BLOCKS_MAX, PACK_BYTES_MAX, PACK_RECORDS_MAX};
+use vigil_model::limits::{PACK_BYTES_MAX, PACK_RECORDS_MAX};
 use vigil_model::{BlockRef, BodyRef, Class, LogNumber};
 
 use super::encode::rows_of;
-use super::{PlainBody, at_seq, read_row};
+use super::split::PreparedSplit;
+use super::{PlainBody, at_seq, blocks_max, read_row};
 use crate::body::Salts;
 use crate::engine::{Engine, EngineError, Op, Table};
 use crate::limits::LOGS_PACK_BYTES_MAX;
@@ -70,13 +72,13 @@ struct ReplacedRows {
 }
 
 /// A body that can join a pack, and its current row.
-struct Candidate {
-    body: PlainBody,
-    row: Vec<u8>,
+pub(super) struct Candidate {
+    pub(super) body: PlainBody,
+    pub(super) row: Vec<u8>,
 }
 
 /// What one block of a run has for a pack.
-enum Found {
+pub(super) enum Found {
     /// The block has no body of the class, so a pack may span it.
     NoBody,
     /// No pack may span the block: its body is missing, dropped, damaged, partly erased or in a pack already.
@@ -104,7 +106,9 @@ impl Run {
     fn can_take(&self, seq: u64, size: Size) -> bool {
         // A backfill or a repair may bring a body from before the end of the run.
         let is_in_order = self.last_seq < seq;
-        is_in_order && seq - self.first.block.seq < PACK_BLOCKS_MAX && self.size.plus(size).fits(self.limit)
+        is_in_order
+            && seq - self.first.block.seq < blocks_max(self.first.class)
+            && self.size.plus(size).fits(self.limit)
     }
 }
 
@@ -119,20 +123,18 @@ impl Group {
         self.size = self.size.plus(Size::of(&candidate.body.records));
         self.candidates.push(candidate);
     }
+}
 
-    /// Divides the group so that its end is a small pack, unless it is small itself.
-    fn split_off_newest(self) -> [Group; 2] {
-        let mut bytes_left = self.size.bytes;
-        let is_large = bytes_left > 2 * PACK_BYTES_MAX;
-        let mut older = Group::default();
-        let mut newest = Group::default();
-        for candidate in self.candidates {
-            let part = if is_large && bytes_left > PACK_BYTES_MAX { &mut older } else { &mut newest };
-            bytes_left -= candidate.body.records.bytes().len();
-            part.push(candidate);
-        }
-        [older, newest]
+/// Returns where to divide the newest bodies so that their end is a small pack, or 0 if they are few.
+fn start_of_newest(bodies: &[PlainBody]) -> usize {
+    let mut bytes_left: usize = bodies.iter().map(|body| body.records.bytes().len()).sum();
+    let is_large = bytes_left > 2 * PACK_BYTES_MAX;
+    let mut start = 0;
+    while is_large && bytes_left > PACK_BYTES_MAX {
+        bytes_left -= bodies[start].records.bytes().len();
+        start += 1;
     }
+    start
 }
 
 impl Merger {
@@ -204,9 +206,8 @@ impl Merger {
         due.iter().filter_map(|key| self.open.remove(key)).collect()
     }
 
-    /// Remembers for compaction that merging a run replaced rows of this size.
-    fn note_replaced(&mut self, run: &Run, bytes: u64) {
-        let seqs = run.seqs();
+    /// Remembers for compaction that merging a run replaced these rows.
+    fn note_replaced(&mut self, run: &Run, ReplacedRows { seqs, bytes }: ReplacedRows) {
         let replaced = self.replaced.entry(run.key()).or_insert(ReplacedRows { seqs: seqs.clone(), bytes: 0 });
         replaced.seqs.start = replaced.seqs.start.min(seqs.start);
         replaced.seqs.end = replaced.seqs.end.max(seqs.end);
@@ -242,8 +243,7 @@ impl<E: Engine> KeyedStore<E> {
         let read = *merger.read.get_or_insert_with(|| self.stored_merge_position().min(self.last_local_seq()));
         let merged_before = merger.merged();
         for run in self.next_runs(merger, read, upto)? {
-            let replaced_bytes = self.merge_run(&run)?;
-            merger.note_replaced(&run, replaced_bytes);
+            self.merge_run(&run, merger)?;
         }
         let merged = merger.merged();
         if merged > merged_before {
@@ -293,31 +293,47 @@ impl<E: Engine> KeyedStore<E> {
         Ok(runs)
     }
 
-    /// Merges the bodies of a run, as far as they are single and intact. Returns the bytes of the rows replaced.
-    fn merge_run(&self, run: &Run) -> Result<u64, CommitError> {
+    /// Merges the bodies of a run, as far as they are single and intact.
+    fn merge_run(&self, run: &Run, merger: &mut Merger) -> Result<(), CommitError> {
         let mut group = Group::default();
-        let mut replaced_bytes = 0;
         for seq in run.seqs() {
             match self.find_candidate(at_seq(run.first, seq)).map_err(io)? {
                 Found::NoBody => {}
                 Found::Candidate(candidate) if group.has_room_for(&candidate, run.limit) => group.push(candidate),
                 // The pack ends before this body, which stays as it is.
-                Found::Candidate(_) | Found::Barrier => {
-                    replaced_bytes += self.replace(run.first, std::mem::take(&mut group))?;
-                }
+                Found::Candidate(_) | Found::Barrier => self.merge_group(run, std::mem::take(&mut group), merger)?,
             }
         }
-        if run.is_newest {
-            // Most searches show the latest events, which a large pack would scatter over all its pieces.
-            let [older, newest] = group.split_off_newest();
-            replaced_bytes += self.replace(run.first, older)?;
-            group = newest;
-        }
-        replaced_bytes += self.replace(run.first, group)?;
-        Ok(replaced_bytes)
+        self.merge_group(run, group, merger)
     }
 
-    fn find_candidate(&self, at: BodyRef) -> Result<Found, EngineError> {
+    fn merge_group(&self, run: &Run, group: Group, merger: &mut Merger) -> Result<(), CommitError> {
+        let (Some(first), Some(last)) = (group.candidates.first(), group.candidates.last()) else { return Ok(()) };
+        let last_seq = last.body.seq;
+        let first = at_seq(run.first, first.body.seq);
+        let earlier = self.absorbed(first, last_seq, group.size.bytes, run.limit.bytes).unwrap_or_default();
+        let absorbed = earlier.len();
+        let (bodies, old_rows): (Vec<_>, Vec<_>) =
+            earlier.into_iter().chain(group.candidates).map(|candidate| (candidate.body, candidate.row)).unzip();
+        // Most searches show the latest events, which a large pack would scatter over all its pieces.
+        let is_newest = run.is_newest && last_seq == run.last_seq;
+        let replace_from = |start: usize| {
+            let bodies = &bodies[start..];
+            let (older, newest) = bodies.split_at(if is_newest { start_of_newest(bodies) } else { 0 });
+            // Encoding is slow, so it happens before the write lock is taken.
+            let new_rows = [older, newest].into_iter().flat_map(|bodies| rows_of(first, bodies, self.codec)).collect();
+            self.replace(first, bodies, &old_rows[start..], new_rows)
+        };
+        let bytes = match replace_from(0)? {
+            // The earlier packs may have changed meanwhile.
+            0 if absorbed > 0 => replace_from(absorbed)?,
+            bytes => bytes,
+        };
+        merger.note_replaced(run, ReplacedRows { seqs: bodies[0].seq..last_seq + 1, bytes });
+        Ok(())
+    }
+
+    pub(super) fn find_candidate(&self, at: BodyRef) -> Result<Found, EngineError> {
         if self.state.read().is_absent(at.block, at.class) {
             return Ok(Found::Barrier);
         }
@@ -345,14 +361,15 @@ impl<E: Engine> KeyedStore<E> {
 
     /// Replaces the rows of consecutive bodies if that makes them smaller and they have not changed meanwhile. Returns
     /// the bytes replaced.
-    fn replace(&self, of: BodyRef, group: Group) -> Result<u64, CommitError> {
-        let (bodies, old_rows): (Vec<_>, Vec<_>) =
-            group.candidates.into_iter().map(|candidate| (candidate.body, candidate.row)).unzip();
-        // Encoding is slow, so it happens before the write lock is taken.
-        let new_rows = rows_of(of, &bodies, self.codec);
-        let old_bytes = total_size(&old_rows);
+    fn replace(
+        &self,
+        of: BodyRef,
+        bodies: &[PlainBody],
+        old_rows: &[Vec<u8>],
+        new_rows: Vec<Vec<u8>>,
+    ) -> Result<u64, CommitError> {
+        let old_bytes = total_size(old_rows);
         if total_size(&new_rows) >= old_bytes {
-            // An empty group ends here too.
             return Ok(0);
         }
         let mut ops = Vec::new();
@@ -360,7 +377,7 @@ impl<E: Engine> KeyedStore<E> {
             ops.push(Op::put(Table::Body(of.class), rows::block_key(at_seq(of, body.seq).block), row));
         }
         let replaced_bytes = self.alone(|engine| {
-            if !self.is_unchanged(engine, of, &bodies, &old_rows)? {
+            if !self.is_unchanged(engine, of, bodies, old_rows)? {
                 return Ok(0);
             }
             self.write_packs(&ops)?;
@@ -427,6 +444,13 @@ impl<E: Engine> KeyedStore<E> {
             return Ok(());
         }
         self.write_packs(&ops)?;
+        self.engine.sync()
+    }
+
+    /// Does the slow part of [`KeyedStore::split_pack`] without the write lock. That must still follow, under the lock.
+    pub(crate) fn split_pack_early(&self, at: BodyRef, apart: u64) -> Result<(), CommitError> {
+        let Some(split) = PreparedSplit::of(self.engine(), self.codec, at, apart) else { return Ok(()) };
+        self.alone(|engine| if split.is_current(engine).map_err(io)? { self.write_packs(&split.ops) } else { Ok(()) })?;
         self.engine.sync()
     }
 

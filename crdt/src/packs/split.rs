@@ -3,11 +3,13 @@
 use std::ops::RangeInclusive;
 
 use vigil_model::BodyRef;
-use vigil_model::limits::PACK_BLOCKS_MAX;
 
 use super::encode::rows_of;
 use super::fragments::stub;
-use super::{HEAD, PackError, STUB_WITH_FRAGMENT, StoredPack, UNDIVIDED, at_seq, pack_seq, read_row};
+use super::{
+    FAR_STUB_WITH_FRAGMENT, PackError, PlainBody, STUB_WITH_FRAGMENT, StoredPack, at_seq, blocks_max, is_head, is_stub,
+    pack_seq, read_row,
+};
 use crate::engine::{Engine, EngineError, Op, Table};
 use crate::rows;
 use crate::stored::{Codec, StoredBody};
@@ -34,21 +36,53 @@ pub(crate) fn split<E: Engine>(
         ops.push(blank(first));
         return Ok(ops);
     };
-    if pack.members.iter().all(|member| cut.side(member.seq) == cut.side(first_seq)) {
+    if !cut.divides(&pack) {
         return remove_headless(engine, at, cut);
     }
-    let bodies = match pack.bodies(engine, 0..pack.members.len()) {
-        Ok(bodies) => bodies,
-        Err(PackError::Engine(error)) if !error.damaged => return Err(error),
-        Err(_) => return remove_members(engine, first, &pack),
-    };
+    match pack.bodies(engine, 0..pack.members.len()) {
+        Ok(bodies) => Ok(encode_parts(at, &bodies, cut, codec)),
+        Err(PackError::Engine(error)) if !error.damaged => Err(error),
+        Err(_) => remove_members(engine, first, &pack),
+    }
+}
+
+/// The [`split`] of an intact pack, encoded while other writes go on.
+pub(super) struct PreparedSplit {
+    first: BodyRef,
+    head: Vec<u8>,
+    pub(super) ops: Vec<Op<'static>>,
+}
+
+impl PreparedSplit {
+    /// Returns `None` if there is nothing to encode, or if anything is amiss.
+    pub(super) fn of(
+        engine: &impl Engine,
+        codec: &'static dyn Codec,
+        at: BodyRef,
+        apart: u64,
+    ) -> Option<PreparedSplit> {
+        let cut = Cut { seq: at.block.seq, apart };
+        let first = nearest_pack(engine, at).ok()??;
+        let head = read_row(engine, first, <[u8]>::to_vec).ok()??;
+        let pack = StoredPack::parse(first, &head, codec).ok().filter(|pack| cut.divides(pack))?;
+        let bodies = pack.bodies(engine, 0..pack.members.len()).ok()?;
+        Some(PreparedSplit { first, head, ops: encode_parts(at, &bodies, cut, codec) })
+    }
+
+    /// Whether the pack is still there. Whatever changes or removes a member changes or removes the head first.
+    pub(super) fn is_current(&self, engine: &impl Engine) -> Result<bool, EngineError> {
+        Ok(read_row(engine, self.first, |row| row == self.head)? == Some(true))
+    }
+}
+
+fn encode_parts(of: BodyRef, bodies: &[PlainBody], cut: Cut, codec: &'static dyn Codec) -> Vec<Op<'static>> {
     let mut ops = Vec::new();
     for part in bodies.chunk_by(|a, b| cut.keeps_together(a.seq, b.seq)) {
-        for (body, row) in part.iter().zip(rows_of(at, part, codec)) {
-            ops.push(rewrite(at_seq(at, body.seq), row));
+        for (body, row) in part.iter().zip(rows_of(of, part, codec)) {
+            ops.push(rewrite(at_seq(of, body.seq), row));
         }
     }
-    Ok(ops)
+    ops
 }
 
 fn rewrite(at: BodyRef, row: Vec<u8>) -> Op<'static> {
@@ -64,7 +98,7 @@ fn blank(at: BodyRef) -> Op<'static> {
 fn remove_members(engine: &impl Engine, first: BodyRef, pack: &StoredPack) -> Result<Vec<Op<'static>>, EngineError> {
     let mut ops = vec![blank(first)];
     for at in pack.members[1..].iter().map(|member| at_seq(first, member.seq)) {
-        if matches!(RowKind::read(engine, at)?, RowKind::Fragment(_) | RowKind::Unreadable) {
+        if matches!(RowKind::read(engine, at)?, RowKind::Stub(_) | RowKind::Fragment(_) | RowKind::Unreadable) {
             ops.push(blank(at));
         }
     }
@@ -77,6 +111,8 @@ fn remove_headless(engine: &impl Engine, at: BodyRef, cut: Cut) -> Result<Vec<Op
         return Ok(Vec::new());
     }
     match RowKind::read(engine, at)? {
+        // It was emptied together with the rest of its pack.
+        RowKind::Stub(Some(head)) if head == cut.seq => Ok(Vec::new()),
         RowKind::Stub(Some(head)) | RowKind::Fragment(Some(head)) => {
             let first = at_seq(at, head);
             // The stub is what is damaged if it names a pack that does not list it.
@@ -88,23 +124,32 @@ fn remove_headless(engine: &impl Engine, at: BodyRef, cut: Cut) -> Result<Vec<Op
     }
 }
 
-/// Empties the rows between `after` and the next pack whose fragments belong to one of these lost `heads`.
+/// Empties the rows between `after` and the next pack that belong to one of these lost `heads`.
 fn remove_fragments(
     engine: &impl Engine,
     after: BodyRef,
     heads: RangeInclusive<u64>,
 ) -> Result<Vec<Op<'static>>, EngineError> {
     let mut ops = Vec::new();
-    for at in (after.block.seq + 1..heads.end() + PACK_BLOCKS_MAX).map(|seq| at_seq(after, seq)) {
-        let kind = RowKind::read(engine, at)?;
-        if kind == RowKind::Head {
-            break;
-        }
-        if matches!(kind, RowKind::Fragment(Some(head)) if heads.contains(&head)) {
-            ops.push(blank(at));
+    let mut seq = after.block.seq + 1;
+    while seq < heads.end() + blocks_max(after.class) {
+        let at = at_seq(after, seq);
+        seq += 1;
+        match RowKind::read(engine, at)? {
+            RowKind::Head => break,
+            RowKind::Stub(Some(head)) | RowKind::Fragment(Some(head)) if heads.contains(&head) => ops.push(blank(at)),
+            RowKind::Absent => seq = next_row(engine, at).unwrap_or(seq).max(seq),
+            _ => {}
         }
     }
     Ok(ops)
+}
+
+/// Returns the seq of the log's first row from `at` on, or `u64::MAX` if there is none.
+fn next_row(engine: &impl Engine, at: BodyRef) -> Result<u64, EngineError> {
+    let keys = engine.keys(Table::Body(at.class), &rows::block_key(at.block), 1)?;
+    let next = keys.first().and_then(|key| rows::parse_block_key(key)).filter(|next| next.log == at.block.log);
+    Ok(next.map_or(u64::MAX, |next| next.seq))
 }
 
 /// Where a pack is split: before and after the `apart` blocks from `seq` on.
@@ -122,6 +167,10 @@ enum Side {
 }
 
 impl Cut {
+    fn divides(self, pack: &StoredPack) -> bool {
+        pack.members.iter().any(|member| self.side(member.seq) != self.side(pack.members[0].seq))
+    }
+
     fn side(self, seq: u64) -> Side {
         if seq < self.seq {
             Side::Before
@@ -152,7 +201,7 @@ impl Cut {
 /// Any row may be damaged, and stubs have no checksum. So this walks back over all rows instead of following a stub.
 fn nearest_pack<E: Engine>(engine: &E, at: BodyRef) -> Result<Option<BodyRef>, EngineError> {
     let mut named_by_stubs = Vec::new();
-    for seq in (at.block.seq.saturating_sub(PACK_BLOCKS_MAX - 1)..=at.block.seq).rev() {
+    for seq in (at.block.seq.saturating_sub(blocks_max(at.class) - 1)..=at.block.seq).rev() {
         match RowKind::read(engine, at_seq(at, seq))? {
             RowKind::Single => break,
             RowKind::Head => return Ok(Some(at_seq(at, seq))),
@@ -188,8 +237,9 @@ impl RowKind {
     fn of(seq: u64, row: &[u8]) -> RowKind {
         match row {
             [_, _] => RowKind::Stub(pack_seq(seq, row)),
-            [STUB_WITH_FRAGMENT, ..] => RowKind::Fragment(pack_seq(seq, row)),
-            [HEAD | UNDIVIDED, ..] => RowKind::Head,
+            [STUB_WITH_FRAGMENT | FAR_STUB_WITH_FRAGMENT, ..] => RowKind::Fragment(pack_seq(seq, row)),
+            _ if is_stub(row) => RowKind::Stub(pack_seq(seq, row)),
+            _ if is_head(row) => RowKind::Head,
             _ if StoredBody::parse(row).is_ok() => RowKind::Single,
             _ => RowKind::Unreadable,
         }

@@ -1,6 +1,7 @@
 //! Tests that merging changes no read, and that what leaves a pack leaves no copy in it.
 
 mod divided;
+mod growth;
 
 use std::fmt::Debug;
 
@@ -164,7 +165,8 @@ fn merging_keeps_every_read_of_interleaved_logs_and_saves_space() {
 #[test]
 fn a_pack_ends_at_its_limit_of_blocks_records_or_bytes() {
     for (class, body, members) in [
-        (Class::Logs, records(0..1), 256),
+        (Class::Logs, records(0..1), 4_096),
+        (Class::Traces, records(0..1), 256),
         (Class::Logs, secret_records(0..900), 12),
         (Class::Traces, records(0..1_024), 16),
         (Class::Traces, secret_records(0..900), 8),

@@ -34,6 +34,12 @@ impl Sum {
         self.whole = self.whole.saturating_add(value.saturating_mul(i128::from(times)));
     }
 
+    /// Adds `count` integers, given their sum.
+    pub(crate) fn add_total(&mut self, total: i128, count: u64) {
+        self.count = self.count.saturating_add(count);
+        self.whole = self.whole.saturating_add(total);
+    }
+
     fn floats(&mut self, budget: &mut Budget) -> &mut Exact {
         self.floats.get_or_insert_with(|| {
             budget.force(size_of::<Exact>());

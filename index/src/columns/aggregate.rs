@@ -5,10 +5,11 @@ use vigil_model::{Timestamp, Value};
 use vigil_query::{GroupKey, RowSet};
 
 use super::ColumnBatch;
-use super::field::{Constant, Field, lengths};
+use super::field::{Constant, Field};
 use super::group::{Grouped, TimeBuckets, row_numbers};
-use super::plan::{ColumnPlan, ColumnTask, Operand};
-use super::sink::{Sink, Slot};
+use super::operands::Input;
+use super::plan::{ColumnPlan, Operand};
+use super::sink::Sink;
 use crate::Posting;
 use crate::gather::Gatherer;
 use crate::groups::BATCH_KEYS;
@@ -55,50 +56,50 @@ pub(crate) fn add_columns(
     let mut keys = Vec::new();
     let mut inputs = Vec::new();
     for (key, constant) in plan.by.iter().zip(constants).take_while(|_| !supervisor.is_stopped()) {
-        let key = constant.map_or_else(|| Key::read(key, batch), |Constant(value)| Ok(Key::Constant(value)))?;
+        let key =
+            constant.map_or_else(|| Key::read(key, batch, selected), |Constant(value)| Ok(Key::Constant(value)))?;
         if let Key::Field(field) = &key {
             memory.grow(field.bytes());
         }
         keys.push(key);
     }
+    let rows = row_numbers(selected);
+    let grouped = keys.iter().fold(Grouped::one(&rows), |grouped, key| match key {
+        Key::Constant(_) => grouped,
+        Key::Field(field) => grouped.split_by(field),
+        Key::Time(times, buckets) => grouped.split_by_time(times, *buckets),
+    });
     for task in plan.tasks.iter().take_while(|_| !supervisor.is_stopped()) {
-        let input = Input::read(task, batch, selected)?;
+        let input = Input::read(task, batch, selected, &grouped)?;
         memory.grow(input.bytes());
         inputs.push(input);
     }
     if supervisor.is_stopped() {
         return Ok(());
     }
-    let rows = row_numbers(selected);
     if sink.sees_times() {
         let times = columns.times()?;
         rows.iter().map(|row| Timestamp(times[usize::from(*row)])).for_each(|time| sink.see_times(time, time));
     }
-    let grouped = keys.iter().fold(Grouped::one(&rows), |grouped, key| match key {
-        Key::Constant(_) => grouped,
-        Key::Field(field) => grouped.split_by(field),
-        Key::Time(times, buckets) => grouped.split_by_time(times, *buckets),
-    });
-    let rows_by_group = if plan.only_counts() { Vec::new() } else { grouped.rows_by_group() };
+    let groups = grouped.groups();
+    let rows_by_group = if inputs.iter().any(Input::needs_rows) { grouped.rows_by_group(&groups) } else { Vec::new() };
     let mut cells = Vec::with_capacity(keys.len());
     let mut start = 0;
     let held_before = sink.held();
     let mut growth = supervisor.reserve(0);
-    for (sample, size) in grouped.samples().iter().zip(grouped.sizes()) {
+    for group in &groups {
         if supervisor.is_stopped() {
             break;
         }
         cells.clear();
-        cells.extend(keys.iter().map(|key| key.cell(usize::from(*sample))));
-        if plan.only_counts() {
-            sink.count(&cells, inputs.len(), size as u64);
-        } else if let Some(slot) = sink.group(&cells, size as u64) {
-            let rows = &rows_by_group[start..start + size];
+        cells.extend(keys.iter().map(|key| key.cell(group.sample)));
+        if let Some(slot) = sink.group(&cells, group.size as u64) {
+            let rows = rows_by_group.get(start..start + group.size).unwrap_or_default();
             for (task, input) in inputs.iter_mut().enumerate().take_while(|_| !supervisor.is_stopped()) {
-                input.add_to(&mut sink, slot, task, rows);
+                input.add_to(&mut sink, slot, task, group, rows);
             }
         }
-        start += size;
+        start += group.size;
         growth.set(sink.held().saturating_sub(held_before));
     }
     Ok(())
@@ -145,10 +146,10 @@ enum Key<'a> {
 }
 
 impl<'a> Key<'a> {
-    fn read(key: &'a GroupKey, batch: &ColumnBatch<'a>) -> Result<Key<'a>, ColumnError> {
+    fn read(key: &'a GroupKey, batch: &ColumnBatch<'a>, selected: &RowSet) -> Result<Key<'a>, ColumnError> {
         match TimeBuckets::of(key) {
             Some(buckets) => Ok(Key::Time(batch.columns.times()?, buckets)),
-            None => Field::read(&key.field, batch).map(Key::Field),
+            None => Field::read(&key.field, batch, selected).map(Key::Field),
         }
     }
 
@@ -157,79 +158,6 @@ impl<'a> Key<'a> {
             Key::Constant(value) => value.map(Cell::Model),
             Key::Field(field) => field.cell(row),
             Key::Time(times, _) => Some(Cell::Model(Value::Time(Timestamp(times[row])))),
-        }
-    }
-}
-
-/// The input of one function.
-struct Input<'a> {
-    values: Values<'a>,
-    /// The rows that pass its `if`, if it has one.
-    only: Option<RowSet>,
-}
-
-/// An [`Operand`] in all rows.
-enum Values<'a> {
-    Rows,
-    Times(&'a [i64]),
-    Lengths(Vec<u32>),
-    /// With the occurrences of each code in the current group; all 0 between groups.
-    Field(Field<'a>, Vec<u32>),
-}
-
-impl<'a> Input<'a> {
-    fn read(task: &'a ColumnTask, batch: &ColumnBatch<'a>, selected: &RowSet) -> Result<Input<'a>, ColumnError> {
-        let only = task.only_if.as_ref().map(|matcher| matcher.select(batch, selected)).transpose()?;
-        let values = match &task.operand {
-            Operand::Rows => Values::Rows,
-            Operand::TimeSpan => Values::Times(batch.columns.times()?),
-            Operand::Lengths(names) => Values::Lengths(lengths(names, batch.columns, selected)?),
-            Operand::Field(name) => {
-                let field = Field::read(name, batch)?;
-                let counts = vec![0; field.values.len()];
-                Values::Field(field, counts)
-            }
-        };
-        Ok(Input { values, only })
-    }
-
-    fn bytes(&self) -> usize {
-        match &self.values {
-            Values::Field(field, _) => field.bytes(),
-            Values::Lengths(lengths) => size_of_val(&lengths[..]),
-            Values::Rows | Values::Times(_) => 0,
-        }
-    }
-
-    /// Adds the rows of a group to one of its tasks.
-    fn add_to(&mut self, sink: &mut Sink<'_>, slot: Slot, task: usize, rows: &[u16]) {
-        let included = rows
-            .iter()
-            .map(|row| usize::from(*row))
-            .filter(|row| self.only.as_ref().is_none_or(|only| only.contains(*row)));
-        match &mut self.values {
-            Values::Rows => sink.add(slot, task, None, included.count() as u64),
-            Values::Times(times) => {
-                let spans = included.map(|row| [Timestamp(times[row]); 2]);
-                if let Some(span) = spans.reduce(|[first, last], [time, _]| [first.min(time), last.max(time)]) {
-                    sink.add_span(slot, task, span);
-                }
-            }
-            Values::Lengths(lengths) => {
-                // To a sum of lengths, so many bytes are the same as so many texts of one byte.
-                let bytes = included.map(|row| u64::from(lengths[row])).sum();
-                sink.add(slot, task, Some(Cell::Model(Value::Str("."))), bytes);
-            }
-            Values::Field(field, _) if field.values.len() > rows.len() => {
-                included.for_each(|row| sink.add(slot, task, field.cell(row), 1));
-            }
-            Values::Field(field, counts) => {
-                // Values repeat within the group, so each is added once, with its count.
-                included.for_each(|row| counts[usize::from(field.codes[row])] += 1);
-                for (value, count) in field.values.iter().zip(counts) {
-                    sink.add(slot, task, value.map(Cell::Model), u64::from(std::mem::take(count)));
-                }
-            }
         }
     }
 }

@@ -1,5 +1,7 @@
 //! Computes `field_names` and `facets` column by column. If all rows are selected, the summary has most of the answer.
 
+mod totals;
+
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -104,6 +106,11 @@ fn are_common_fields(copies: &[(String, String)]) -> bool {
     })
 }
 
+/// Whether LogsQL shows a stored field under its name, whatever else the event has.
+fn is_plain_in_logsql(name: &str) -> bool {
+    !is_reserved(name) && !roles::MESSAGE.contains(&name) && !matches!(name, STREAM_FIELDS | SOURCE)
+}
+
 /// Some rows in which a field is not empty.
 struct Found<'a> {
     name: Cow<'a, str>,
@@ -178,10 +185,7 @@ impl<'a> Tally<'a, '_> {
                 self.add_logsql_column(column, &within.without(&as_message))?;
             }
         }
-        let is_shown = |name: &str| {
-            !is_reserved(name) && !roles::MESSAGE.contains(&name) && !matches!(name, STREAM_FIELDS | SOURCE)
-        };
-        for column in columns.all().filter(|column| is_shown(column.name())) {
+        for column in columns.all().filter(|column| is_plain_in_logsql(column.name())) {
             self.add_logsql_column(column, within)?;
         }
         Ok(())
@@ -270,7 +274,7 @@ fn count_streams<'a>(
         if let Some(Constant(value)) = Field::constant(name, batch)? {
             constant.insert(name, value);
         } else {
-            varying.insert(name, Field::read(name, batch)?);
+            varying.insert(name, Field::read(name, batch, within)?);
         }
     }
     let mut groups: BTreeMap<Vec<u16>, (usize, u64)> = BTreeMap::new();

@@ -1,5 +1,6 @@
-//! Compares numbers and times in their binary form, and not at all where their extremes decide.
+//! Compares numbers, times and addresses in their binary form, and not at all where their extremes decide.
 
+use std::convert::identity;
 use std::ops::RangeInclusive;
 
 use vigil_columns::{Column, ColumnError, Columns, List};
@@ -8,6 +9,11 @@ use vigil_query::{RowSet, ValueTest};
 
 /// Returns the matching entries of the column's list, or `None` if each must be tested as a value.
 pub(super) fn entries(column: Column<'_>, test: ValueTest<'_>) -> Result<Option<RowSet>, ColumnError> {
+    if let Some(wanted) = test.addresses().filter(|wanted| !wanted.is_empty())
+        && let Some(addresses) = column.addresses()?
+    {
+        return Ok(Some(within(&wanted, &addresses, identity)));
+    }
     if !test.is_comparison() {
         return Ok(None);
     }
@@ -22,8 +28,8 @@ pub(super) fn entries(column: Column<'_>, test: ValueTest<'_>) -> Result<Option<
         return Ok(Some(decided));
     }
     Ok(match column.list()? {
-        List::Integers(numbers) | List::Times(numbers) => Some(within(&wanted, numbers.iter().copied())),
-        List::Floats(numbers) => Some(within(&wanted, numbers.iter().copied().map(key_of))),
+        List::Integers(numbers) | List::Times(numbers) => Some(within(&wanted, numbers, identity)),
+        List::Floats(numbers) => Some(within(&wanted, numbers, key_of)),
         List::Texts(_) | List::Others(_) => None,
     })
 }
@@ -33,7 +39,7 @@ pub(super) fn rows_by_time(columns: &Columns, test: ValueTest<'_>) -> Result<Opt
     let Some((first, last)) = columns.time_span()? else { return Ok(None) };
     let Some(wanted) = test.interval(first..=last, time) else { return Ok(None) };
     match all_or_none(&wanted, &(first..=last), columns.rows()) {
-        None => Ok(Some(within(&wanted, columns.times()?.iter().copied()))),
+        None => Ok(Some(within(&wanted, columns.times()?, identity))),
         decided => Ok(decided),
     }
 }
@@ -43,13 +49,13 @@ fn all_or_none(wanted: &RangeInclusive<i64>, keys: &RangeInclusive<i64>, count: 
 }
 
 /// `wanted` is not empty.
-fn within(wanted: &RangeInclusive<i64>, keys: impl ExactSizeIterator<Item = i64>) -> RowSet {
+fn within<T: Copy>(wanted: &RangeInclusive<i64>, numbers: &[T], key: impl Fn(T) -> i64) -> RowSet {
     let start = *wanted.start();
     let width = wanted.end().abs_diff(start);
-    RowSet::passing(keys, |key| key.wrapping_sub(start) as u64 <= width)
+    RowSet::passing_numbers(numbers, |number| key(number).wrapping_sub(start) as u64 <= width)
 }
 
-fn time(nanos: i64) -> Value<'static> {
+pub(super) fn time(nanos: i64) -> Value<'static> {
     Value::Time(Timestamp(nanos))
 }
 

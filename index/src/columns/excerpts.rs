@@ -1,4 +1,4 @@
-//! Shortens templated texts to the part that an `extract` pattern can match.
+//! Shortens templated texts to the part that the first step can use.
 //!
 //! The pattern is located once for each template. An excerpt is quicker to rebuild than its text and repeats far more
 //! often, so the steps run once for many rows.
@@ -6,32 +6,53 @@
 use std::ops::Range;
 
 use bumpalo::Bump;
-use vigil_columns::{ColumnError, Landmark, Templates};
+use vigil_columns::{ColumnError, Landmark, Templates, folds_to_ascii};
 use vigil_model::Value;
 use vigil_query::template::ExtractPattern;
+use vigil_query::{Pattern, required_literals};
 
 use super::field::Field;
 use super::projection::{fill_texts, text_in};
 use crate::groups::lookup::{Lookup, hash_of};
 
-/// An `extract` pattern whose literals can be located in templates.
+/// What a step looks for in a text, in a form that can be located in templates.
 #[derive(Clone, Debug)]
-pub(super) struct Excerpts {
-    pattern: ExtractPattern,
-    /// `None` if the pattern begins with a field, or its first literal cannot be located.
-    start: Option<Landmark>,
-    /// The literal after each field; `None` for one that cannot be located.
-    ends: Vec<Option<Landmark>>,
+pub(super) enum Excerpts {
+    /// The pattern of `extract`.
+    Pattern {
+        pattern: Box<ExtractPattern>,
+        /// `None` if the pattern begins with a field, or its first literal cannot be located.
+        start: Option<Landmark>,
+        /// The literal after each field; `None` for one that cannot be located.
+        ends: Vec<Option<Landmark>>,
+    },
+    /// Lower-case ASCII literals, one of which a text must have in any case.
+    Literals(Vec<Landmark>),
+    /// Whole words without digits, one of which a text must have.
+    Words(Vec<String>),
 }
 
 impl Excerpts {
-    pub(super) fn of(pattern: &str) -> Option<Excerpts> {
+    pub(super) fn of_pattern(pattern: &str) -> Option<Excerpts> {
         let pattern = ExtractPattern::parse(pattern).ok()?;
         let mut ends: Vec<_> = pattern.literals().map(Landmark::of).collect();
-        Some(Excerpts { start: ends.remove(0), ends, pattern })
+        Some(Excerpts::Pattern { start: ends.remove(0), ends, pattern: Box::new(pattern) })
     }
 
-    /// Gives each of `rows`, pairs of a text's number and its row, a value from which the pattern extracts the same as
+    pub(super) fn of_regex(pattern: &Pattern) -> Option<Excerpts> {
+        let landmark = |literal: &String| Landmark::of(literal).filter(|_| literal.is_ascii());
+        let mut conditions = required_literals(pattern);
+        conditions.sort_by_key(|literals| literals.iter().map(String::len).min());
+        conditions.iter().rev().find_map(|literals| literals.iter().map(landmark).collect()).map(Excerpts::Literals)
+    }
+
+    /// `names` are the only fields that `unpack_logfmt` keeps, if there are any.
+    pub(super) fn of_logfmt(names: &[String]) -> Option<Excerpts> {
+        let is_word = |name: &String| name.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'_');
+        (!names.is_empty() && names.iter().all(is_word)).then(|| Excerpts::Words(names.to_vec()))
+    }
+
+    /// Gives each of `rows`, pairs of a text's number and its row, a value from which the step extracts the same as
     /// from that text, and which is empty only if the text is.
     pub(super) fn fill<'a>(
         &self,
@@ -41,16 +62,21 @@ impl Excerpts {
         arena: &'a Bump,
     ) -> Result<(), ColumnError> {
         let distinct = templates.distinct()?;
-        let parts: Vec<Part> = (0..distinct.len()).map(|code| self.part_of(distinct.get(code))).collect();
-        let mut builder = templates.excerpts(parts.iter().map(|part| part.range.clone()))?;
         let template_of = templates.codes()?;
+        let rows: Vec<(usize, usize)> = rows.collect();
+        let mut parts = vec![None; distinct.len()];
+        for code in rows.iter().map(|(entry, _)| usize::from(template_of[*entry])) {
+            parts[code].get_or_insert_with(|| self.part_of(distinct.get(code)));
+        }
+        let parts: Vec<Part> = parts.into_iter().map(Option::unwrap_or_default).collect();
+        let mut builder = templates.excerpts(parts.iter().map(|part| part.range.clone()))?;
         let mut seen = Seen::default();
         let mut bytes = Vec::new();
         let mut undecided = Vec::new();
         for (entry, row) in rows {
             bytes.clear();
             builder.append(entry, &mut bytes);
-            let excerpt = seen.intern(&bytes, &self.pattern, arena)?;
+            let excerpt = seen.intern(&bytes, self, arena)?;
             if excerpt.is_decisive || parts[usize::from(template_of[entry])].is_sufficient {
                 field.codes[row] = *excerpt.code.get_or_insert_with(|| field.add(Value::Str(excerpt.text)));
             } else {
@@ -61,17 +87,38 @@ impl Excerpts {
     }
 
     fn part_of(&self, template: &str) -> Part {
-        let Some(start) = self.start.as_ref().map_or(Some(0..0), |start| start.find(template, 0)) else {
+        match self.range_in(template) {
+            Some(range) => Part { is_sufficient: range.end == template.len(), range },
             // No text of this template matches, so neither does its beginning.
-            return Part { range: 0..template.chars().next().map_or(0, char::len_utf8), is_sufficient: true };
-        };
-        let end = self.ends.iter().try_fold(start.end, |from, end| Some(end.as_ref()?.find(template, from)?.end));
-        let end = end.unwrap_or(template.len());
-        Part { range: start.start..end, is_sufficient: end == template.len() }
+            None => Part { range: 0..template.chars().next().map_or(0, char::len_utf8), is_sufficient: true },
+        }
+    }
+
+    /// Returns `None` if the step finds nothing in any text of the template.
+    fn range_in(&self, template: &str) -> Option<Range<usize>> {
+        let whole = 0..template.len();
+        match self {
+            Excerpts::Pattern { start, ends, .. } => {
+                let start = start.as_ref().map_or(Some(0..0), |start| start.find(template, 0))?;
+                let end = ends.iter().try_fold(start.end, |from, end| Some(end.as_ref()?.find(template, from)?.end));
+                Some(start.start..end.unwrap_or(template.len()))
+            }
+            Excerpts::Literals(literals) => {
+                let lower = template.to_ascii_lowercase();
+                let has_one = literals.iter().any(|literal| literal.find(&lower, 0).is_some());
+                (has_one || folds_to_ascii(template.as_bytes())).then_some(whole)
+            }
+            Excerpts::Words(words) => words.iter().any(|word| template.contains(word)).then_some(whole),
+        }
+    }
+
+    fn is_decided_by(&self, excerpt: &str) -> bool {
+        matches!(self, Excerpts::Pattern { pattern, .. } if pattern.is_decided_by(excerpt))
     }
 }
 
 /// The part of a template to rebuild. No match begins before it.
+#[derive(Clone, Default)]
 struct Part {
     range: Range<usize>,
     /// Whether the rest of a text cannot matter, whatever its variables are.
@@ -95,18 +142,13 @@ struct Excerpt<'a> {
 
 impl<'a> Seen<'a> {
     #[inline]
-    fn intern(
-        &mut self,
-        bytes: &[u8],
-        pattern: &ExtractPattern,
-        arena: &'a Bump,
-    ) -> Result<&mut Excerpt<'a>, ColumnError> {
+    fn intern(&mut self, bytes: &[u8], step: &Excerpts, arena: &'a Bump) -> Result<&mut Excerpt<'a>, ColumnError> {
         let hash = hash_of(bytes);
         let number = match self.lookup.find(hash, bytes, |n| self.excerpts[n as usize].text.as_bytes() == bytes) {
             Some(number) => number,
             None => {
                 let text = text_in(arena, bytes)?;
-                self.excerpts.push(Excerpt { text, is_decisive: pattern.is_decided_by(text), code: None });
+                self.excerpts.push(Excerpt { text, is_decisive: step.is_decided_by(text), code: None });
                 self.lookup.push(hash, |n| self.excerpts[n as usize].text)
             }
         };

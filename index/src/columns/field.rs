@@ -113,23 +113,33 @@ impl<'a> Field<'a> {
         Ok(counts)
     }
 
-    pub(super) fn read(name: &'a str, batch: &ColumnBatch<'a>) -> Result<Field<'a>, ColumnError> {
+    /// Reads the values of at least the `selected` rows.
+    pub(super) fn read(name: &'a str, batch: &ColumnBatch<'a>, selected: &RowSet) -> Result<Field<'a>, ColumnError> {
         let mut field = Field { codes: vec![MISSING; batch.columns.rows()], values: vec![None] };
-        match Reference::of(name) {
-            Reference::Stored(SITE) => {
-                field.values.push(batch.site.map(Value::Str));
-                field.codes.fill(1);
+        if Reference::of(name) == Reference::Stored(SITE) {
+            field.values.push(batch.site.map(Value::Str));
+            field.codes.fill(1);
+        } else if !field.fill_from_one_column(name, batch.columns, selected)? {
+            let mut left = selected.len();
+            let mut sources = sources(name, batch.columns);
+            while left > 0
+                && let Some((column, reading)) = sources.next()
+            {
+                left -= field.fill_from(column, reading, selected)?;
             }
-            _ if field.fill_from_one_column(name, batch.columns)? => {}
-            Reference::Stored(name) => field.fill_stored(name, batch.columns)?,
-            Reference::Common(common) => field.fill_common(common, batch.columns)?,
         }
         Ok(field)
     }
 
     /// Takes all values from the best column if it yields one for every row, as is usual. Returns whether it did.
-    fn fill_from_one_column(&mut self, name: &'a str, columns: &'a Columns) -> Result<bool, ColumnError> {
-        let best = sources(name, columns).next().filter(|(column, _)| column.is_in_every_row());
+    fn fill_from_one_column(
+        &mut self,
+        name: &'a str,
+        columns: &'a Columns,
+        selected: &RowSet,
+    ) -> Result<bool, ColumnError> {
+        let suits = |column: &Column<'_>| column.is_in_every_row() && column.entries() <= selected.len();
+        let best = sources(name, columns).next().filter(|(column, _)| suits(column));
         let Some((column, reading)) = best else { return Ok(false) };
         let list = column.list()?;
         self.values.extend((0..column.entries()).map(|n| reading.read(list.get(n))));
@@ -137,49 +147,30 @@ impl<'a> Field<'a> {
             self.values.truncate(1);
             return Ok(false);
         }
-        self.codes.iter_mut().zip(column.codes()?).for_each(|(code, entry)| *code = entry + 1);
+        self.codes.iter_mut().zip(column.codes()?).for_each(|(code, entry)| *code = entry.wrapping_add(1));
         Ok(true)
     }
 
-    fn fill_stored(&mut self, name: &'a str, columns: &'a Columns) -> Result<(), ColumnError> {
-        columns.named(name).try_for_each(|column| self.fill_from(column))
-    }
-
-    /// Takes the values of the rows that have this column.
-    pub(super) fn fill_from(&mut self, column: Column<'a>) -> Result<(), ColumnError> {
-        let first = self.values.len() as u16;
+    /// Fills the `selected` rows that have this column and no value yet, and returns their number. An entry is read once,
+    /// and only if a row needs it, so there are never more values than rows.
+    pub(super) fn fill_from(
+        &mut self,
+        column: Column<'a>,
+        reading: Reading,
+        selected: &RowSet,
+    ) -> Result<usize, ColumnError> {
         let list = column.list()?;
-        for (row, code) in column.rows()?.iter().zip(column.codes()?) {
-            self.codes[usize::from(*row)] = first + code;
-        }
-        self.values.extend((0..column.entries()).map(|n| Some(list.get(n))));
-        Ok(())
-    }
-
-    /// Lets each candidate fill the rows that the better ones have left. An entry is read once, and only if a row needs
-    /// it, so there are never more values than rows.
-    fn fill_common(&mut self, common: CommonField, columns: &'a Columns) -> Result<(), ColumnError> {
-        for candidate in common.candidates() {
-            for column in columns.named(candidate.name) {
-                if !self.codes.contains(&MISSING) {
-                    return Ok(());
-                }
-                if candidate.is_line() && !may_have_level_number(column)? {
-                    continue;
-                }
-                let list = column.list()?;
-                let mut code_of_entry = vec![None; column.entries()];
-                for (row, entry) in column.rows()?.iter().zip(column.codes()?) {
-                    let row = usize::from(*row);
-                    let entry = usize::from(*entry);
-                    if self.codes[row] == MISSING {
-                        let read = || candidate.reading.read(list.get(entry)).map_or(MISSING, |value| self.add(value));
-                        self.codes[row] = *code_of_entry[entry].get_or_insert_with(read);
-                    }
-                }
+        let mut code_of_entry = vec![None; column.entries()];
+        let mut filled = 0;
+        self.values.reserve(column.entries().min(selected.len()));
+        rows::each_entry(column, selected, |row, entry| {
+            if self.codes[row] == MISSING {
+                let read = || reading.read(list.get(entry)).map_or(MISSING, |value| self.add(value));
+                self.codes[row] = *code_of_entry[entry].get_or_insert_with(read);
+                filled += usize::from(self.codes[row] != MISSING);
             }
-        }
-        Ok(())
+        })?;
+        Ok(filled)
     }
 
     /// Adds a value and returns its code.

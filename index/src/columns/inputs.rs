@@ -8,7 +8,7 @@ use vigil_query::common::{Reference, SITE, message_names};
 use vigil_query::logsql::{LogsqlPipe, STREAM, STREAM_ID};
 use vigil_query::stream::STREAM_FIELDS;
 use vigil_query::template::{FormatPart, FormatTemplate};
-use vigil_query::{Extract, Field, Filter, Function, Pipe, Stats};
+use vigil_query::{Field, Filter, Function, Pipe, Stats};
 
 use super::excerpts::Excerpts;
 use super::group::TimeBuckets;
@@ -23,7 +23,7 @@ pub(crate) struct Inputs {
     pub(super) names: BTreeSet<String>,
     /// Common fields whose candidates no step changes, so that those after one that every row has do not matter.
     pub(super) common: BTreeSet<CommonField>,
-    /// The pattern of a leading `extract` and the fields that it may read. Of these, it needs only excerpts.
+    /// What the first step looks for, and the fields that it may read. Of these, it needs only excerpts.
     pub(super) excerpts: Option<(Excerpts, BTreeSet<String>)>,
     /// The buckets of the event time by which the head groups.
     pub(super) time_buckets: Vec<TimeBuckets>,
@@ -39,8 +39,8 @@ impl Inputs {
         let mut inputs = Inputs::default();
         let logsql_row = Pipe::Logsql(LogsqlPipe::Row);
         let mut steps = plan.steps.strip_prefix(std::slice::from_ref(&logsql_row)).unwrap_or(&plan.steps);
-        if let [Pipe::Extract(extract), later @ ..] = steps
-            && let Some(excerpts) = excerpts_for(extract)
+        if let [first, later @ ..] = steps
+            && let Some(excerpts) = excerpts_for(first)
         {
             inputs.excerpts = Some(excerpts);
             steps = later;
@@ -62,7 +62,9 @@ impl Inputs {
         let Head::Rows(head) = &plan.head else { return None };
         let fields = head.shape.iter().position(|pipe| matches!(pipe, Pipe::Fields(_)))?;
         let steps = [&plan.steps[..], &head.shape[..=fields]].concat();
-        Inputs::of(&Plan { steps, ..plan.clone() }).filter(|inputs| inputs.excerpts.is_none())
+        let mut inputs = Inputs::of(&Plan { steps, ..plan.clone() })?;
+        inputs.names.extend(inputs.excerpts.take().into_iter().flat_map(|(_, sources)| sources));
+        Some(inputs)
     }
 
     /// Returns the names that are read.
@@ -72,6 +74,11 @@ impl Inputs {
 
     pub(crate) fn has_id(&self) -> bool {
         self.names.contains(ID)
+    }
+
+    /// Whether the time or the id of an event matters.
+    pub(crate) fn tells_events_apart(&self) -> bool {
+        self.has_id() || self.names.contains(TIME) || !self.time_buckets.is_empty()
     }
 
     /// Replaces each common field that the steps may change with all its candidates.
@@ -213,16 +220,22 @@ fn message_fields() -> BTreeSet<String> {
     message_names().map(str::to_owned).collect()
 }
 
-/// Returns the pattern and the stored fields that the step may read, if it reads nothing but their text.
-fn excerpts_for(extract: &Extract) -> Option<(Excerpts, BTreeSet<String>)> {
-    let from = extract.from.as_deref().unwrap_or(roles::MESSAGE[0]);
+/// Returns what the step looks for and the stored fields that it may read, if it reads nothing but their text.
+fn excerpts_for(step: &Pipe) -> Option<(Excerpts, BTreeSet<String>)> {
+    let (excerpts, from, only_if) = match step {
+        Pipe::Extract(step) => (Excerpts::of_pattern(&step.pattern)?, &step.from, &step.only_if),
+        Pipe::ExtractRegex(step) => (Excerpts::of_regex(&step.pattern)?, &step.from, &step.only_if),
+        Pipe::UnpackLogfmt(step) => (Excerpts::of_logfmt(&step.fields)?, &step.from, &step.only_if),
+        _ => return None,
+    };
+    let from = from.as_deref().unwrap_or(roles::MESSAGE[0]);
     let sources = match Reference::of(from) {
-        _ if extract.only_if.is_some() || is_reserved(from) => return None,
+        _ if only_if.is_some() || is_reserved(from) => return None,
         Reference::Common(CommonField::Message) => message_fields(),
         Reference::Common(_) | Reference::Stored(SITE | STREAM | STREAM_ID) => return None,
         _ if roles::MESSAGE.contains(&from) => message_fields(),
         Reference::Stored(stored) if stored == from => BTreeSet::from([from.to_owned()]),
         Reference::Stored(_) => return None,
     };
-    Some((Excerpts::of(&extract.pattern)?, sources))
+    Some((excerpts, sources))
 }

@@ -33,6 +33,8 @@ pub(super) enum Operand {
     TimeSpan,
     /// Only the length of the first of these fields that is not empty.
     Lengths(Vec<String>),
+    /// Only the sum and the count of the numbers in a field.
+    Sum(String),
     Field(String),
 }
 
@@ -90,12 +92,14 @@ fn task(stat: &Stat) -> Option<ColumnTask> {
     let by_place = matches!(stat.function.function, Function::First | Function::Last | Function::Values);
     let is_extreme = matches!(stat.function.function, Function::Min | Function::Max);
     let measures = stat.function.function == Function::SumLen;
+    let sums = matches!(stat.function.function, Function::Sum | Function::Avg | Function::RateSum);
     let operand = match &fields[..] {
         [] if counts => Operand::Rows,
         [field] if is_extreme && field == TIME_FIELD => Operand::TimeSpan,
         [] if measures => Operand::Lengths(message_names().map(str::to_owned).collect()),
         [field] if by_place || is_reserved(field) || field.contains('*') => return None,
         [field] if measures && is_as_stored(field) => Operand::Lengths(vec![field.clone()]),
+        [field] if sums && is_as_stored(field) => Operand::Sum(field.clone()),
         [field] => Operand::Field(field.clone()),
         _ => return None,
     };

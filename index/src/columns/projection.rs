@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use bumpalo::Bump;
 use vigil_columns::{Column, ColumnError, Columns, Templates};
-use vigil_model::common::Candidate;
+use vigil_model::common::{Candidate, Reading};
 use vigil_model::{EventId, Timestamp, Value};
 use vigil_query::RowSet;
 use vigil_query::stream::{STREAM_FIELDS, Stream};
@@ -82,11 +82,13 @@ impl<'a> Projection<'a> {
     }
 
     /// Returns rows that stand for all `selected` ones, each with the number of rows that have the same inputs.
-    pub(crate) fn distinct(&self, selected: &RowSet) -> Vec<(usize, u64)> {
+    /// A row counts as many times as its weight says, or once if there are none.
+    pub(crate) fn distinct(&self, selected: &RowSet, weights: Option<&[u16]>) -> Vec<(usize, u64)> {
         let count = selected.len();
+        let weight = |row: usize| weights.map_or(1, |weights| u64::from(weights[row]));
         let rarely_repeats = |(_, field): &(&str, Field<'_>)| field.values.len() > count;
         if self.has_ids || self.inputs.names.contains(TIME) || self.fields.iter().any(rarely_repeats) {
-            return selected.iter().map(|row| (row, 1)).collect();
+            return selected.iter().map(|row| (row, weight(row))).collect();
         }
         let rows = row_numbers(selected);
         let mut grouped = self.fields.iter().fold(Grouped::one(&rows), |grouped, (_, field)| grouped.split_by(field));
@@ -95,7 +97,9 @@ impl<'a> Projection<'a> {
                 grouped = grouped.split_by_time(times, *buckets);
             }
         }
-        grouped.samples().iter().zip(grouped.sizes()).map(|(row, size)| (usize::from(*row), size as u64)).collect()
+        let mut totals = vec![0; grouped.slots()];
+        selected.iter().for_each(|row| totals[grouped.slot_of(row)] += weight(row));
+        grouped.groups().iter().map(|group| (group.sample, totals[group.slot])).collect()
     }
 }
 
@@ -108,7 +112,7 @@ fn fill<'a>(
     arena: &'a Bump,
 ) -> Result<(), ColumnError> {
     let Some(templates) = column.templates().filter(|_| !column.has_dictionary()) else {
-        return field.fill_from(column);
+        return field.fill_from(column, Reading::Any, selected).map(drop);
     };
     let rows =
         column.rows()?.iter().map(|row| usize::from(*row)).enumerate().filter(|(_, row)| selected.contains(*row));
@@ -162,7 +166,7 @@ pub(crate) fn whole_fields<'a>(
 }
 
 /// Whether a dictionary shows that the candidate yields a value in every row.
-fn serves_every_row(candidate: &Candidate, columns: &Columns) -> Result<bool, ColumnError> {
+pub(super) fn serves_every_row(candidate: &Candidate, columns: &Columns) -> Result<bool, ColumnError> {
     let full = columns.named(candidate.name).find(|column| column.is_in_every_row() && column.has_dictionary());
     let Some(column) = full else { return Ok(false) };
     let list = column.list()?;

@@ -87,13 +87,37 @@ pub(super) fn count_entries<'a>(column: Column<'a>, within: &RowSet) -> Result<C
     let mut counts = vec![0; column.entries()];
     if let [only] = &mut counts[..] {
         *only = present(column, within)?.len() as u16;
-    } else if column.is_in_every_row() {
-        let codes = column.codes()?;
-        within.iter().for_each(|row| counts[usize::from(codes[row])] += 1);
     } else {
-        for (row, code) in column.rows()?.iter().zip(column.codes()?) {
-            counts[usize::from(*code)] += u16::from(within.contains(usize::from(*row)));
-        }
+        each_entry(column, within, |_, entry| counts[entry] += 1)?;
     }
     Ok(counts.into())
+}
+
+/// Calls `visit` with each row `within` that has the column, and its entry.
+#[inline]
+pub(super) fn each_entry(
+    column: Column<'_>,
+    within: &RowSet,
+    mut visit: impl FnMut(usize, usize),
+) -> Result<(), ColumnError> {
+    let codes = column.codes()?;
+    if column.is_in_every_row() {
+        within.iter().for_each(|row| visit(row, usize::from(codes[row])));
+    } else {
+        let rows = column.rows()?;
+        positions_within(rows, within).iter().for_each(|n| visit(usize::from(rows[n]), usize::from(codes[n])));
+    }
+    Ok(())
+}
+
+/// Returns the positions of those ascending `rows` that are `within`.
+pub(super) fn positions_within(rows: &[u16], within: &RowSet) -> RowSet {
+    /// A binary search costs about as much as testing this many rows.
+    const SEARCH_COST: usize = 16;
+    if within.len() * SEARCH_COST > rows.len() {
+        return RowSet::passing(rows.iter(), |row| within.contains(usize::from(*row)));
+    }
+    let mut positions = RowSet::none(rows.len());
+    within.iter().filter_map(|row| rows.binary_search(&(row as u16)).ok()).for_each(|n| positions.insert_if(n, true));
+    positions
 }

@@ -3,7 +3,7 @@
 use vigil_columns::{Column, ColumnError, Columns, Kind, List, Texts};
 use vigil_model::colours::may_be_coloured;
 use vigil_model::common::Reading;
-use vigil_model::{Record, Timestamp, Value};
+use vigil_model::{Record, Timestamp, Value, bytes};
 use vigil_query::common::{Reference, SITE, Sited};
 use vigil_query::list_paths::lists_above;
 use vigil_query::stream::STREAM_FIELDS;
@@ -184,20 +184,11 @@ impl Search<'_> {
         if let Some(matching) = comparisons::entries(self.column, self.test)? {
             return Ok(matching);
         }
-        if let Some(text) = self.test.exact_text()
-            && let Some(texts) = self.column.hex_texts()?.filter(|texts| !may_be_coloured(texts.pattern()))
-        {
-            let mut matching = RowSet::none(entries);
-            texts.equal_to(text.as_bytes()).into_iter().for_each(|n| matching.insert_if(n, true));
+        if let Some(matching) = self.matching_hex_texts()? {
             return Ok(matching);
         }
         if let Some(matching) = templates::search(self)? {
             return Ok(matching);
-        }
-        if self.wants_few()
-            && let Some(texts) = self.column.hex_texts()?
-        {
-            return Ok(self.test_rebuilt(&self.wanted(RowSet::all(entries))?, |n, text| texts.append(n, text)));
         }
         let list = self.column.list()?;
         let candidates = match list {
@@ -205,6 +196,23 @@ impl Search<'_> {
             _ => RowSet::all(entries),
         };
         Ok(self.wanted(candidates)?.filtered(|n| self.holds(list.get(n))))
+    }
+
+    /// Tests only the wanted ids. Returns `None` for other columns, and if one search through all ids is faster.
+    fn matching_hex_texts(&self) -> Result<Option<RowSet>, ColumnError> {
+        let exact = self.test.exact_text();
+        if !self.column.is_hex() || exact.is_none() && !self.wants_few() {
+            return Ok(None);
+        }
+        let wanted = self.wanted(RowSet::all(self.column.entries()))?;
+        let Some(texts) = self.column.hex_texts(wanted.iter())? else { return Ok(None) };
+        let Some(text) = exact.filter(|_| !may_be_coloured(texts.pattern())) else {
+            return Ok(Some(self.test_rebuilt(&wanted, |n, text| texts.append(n, text))));
+        };
+        Ok(Some(match texts.pack(text.as_bytes()) {
+            Some(digits) => wanted.filtered(|n| bytes::equal(texts.digits(n), &digits)),
+            None => wanted.cleared(),
+        }))
     }
 
     /// Tests one value. A regular expression can take long over a whole column, so the query may stop in between.
@@ -257,6 +265,10 @@ impl Search<'_> {
             return Ok(entries);
         }
         let rows = self.column.rows()?;
-        Ok(entries.filtered(|n| self.within.contains(usize::from(rows[n]))))
+        if entries.len() < self.within.len() {
+            return Ok(entries.filtered(|n| self.within.contains(usize::from(rows[n]))));
+        }
+        entries.intersect(&rows::positions_within(rows, self.within));
+        Ok(entries)
     }
 }

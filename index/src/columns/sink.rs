@@ -105,6 +105,12 @@ impl<'a> Sink<'a> {
         span.into_iter().for_each(|time| self.add(slot, task, Some(Cell::Model(Value::Time(time))), 1));
     }
 
+    /// Adds `count` integers with this sum to a task of a group.
+    pub(super) fn add_total(&mut self, slot: Slot, task: usize, total: i128, count: u64) {
+        let Sink::Groups { groups, .. } = self else { unreachable!("values have no groups") };
+        groups.add_total(slot.0, task, total, count);
+    }
+
     /// Returns the bytes that the aggregator has taken.
     pub(super) fn held(&self) -> usize {
         match self {

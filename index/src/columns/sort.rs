@@ -24,9 +24,14 @@ pub(crate) fn all_sort_after(name: &str, bound: &SortValue, batch: &ColumnBatch<
     Ok(true)
 }
 
-/// Returns the rows whose field does not sort after `bound`. Each distinct value is compared once.
-pub(crate) fn rows_up_to(name: &str, bound: &SortValue, batch: &ColumnBatch<'_>) -> Result<RowSet, ColumnError> {
-    let field = Field::read(name, batch)?;
+/// Returns at least those `rows` whose field does not sort after `bound`. Each distinct value is compared once.
+pub(crate) fn rows_up_to(
+    name: &str,
+    bound: &SortValue,
+    batch: &ColumnBatch<'_>,
+    rows: &RowSet,
+) -> Result<RowSet, ColumnError> {
+    let field = Field::read(name, batch, rows)?;
     let values = RowSet::all(field.values.len()).filtered(|n| reaches(field.values[n], bound));
     Ok(values.look_up(&field.codes))
 }

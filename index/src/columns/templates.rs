@@ -8,14 +8,12 @@
 
 use memchr::memchr2_iter;
 use memchr::memmem::Finder;
-use vigil_columns::{Column, ColumnError, Templates, Texts, Variables, is_word_byte};
+use vigil_columns::{Column, ColumnError, Templates, Texts, Variables, folds_to_ascii, is_word_byte};
 use vigil_model::Value;
 use vigil_query::{RequiredText, RowSet};
 
 use super::select::{Search, coloured, found_in};
 
-/// Letters that fold to ASCII letters, though variables end at them.
-const FOLD_TO_ASCII: [&str; 2] = ["İ", "\u{212a}"];
 /// With more runs to look for in variables, rebuilding all values is faster.
 const RUNS_MAX: usize = 16;
 
@@ -23,6 +21,9 @@ const RUNS_MAX: usize = 16;
 pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError> {
     let Some(templates) = search.column.templates() else { return Ok(None) };
     let Some(required) = search.required else { return Ok(None) };
+    if required.iter().all(|text| is_ruled_out(text, search.column, templates)) {
+        return Ok(Some(RowSet::none(search.column.entries())));
+    }
     let distinct = templates.distinct()?;
     let sieve = Sieve::new(search.column, templates, distinct);
     let conditions: Vec<_> = [required.to_vec()].into_iter().chain(search.test.also_required()).collect();
@@ -53,6 +54,14 @@ pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError>
     Ok(Some(matching))
 }
 
+/// Whether the text could occur only in a template, and their filter shows that it does not.
+fn is_ruled_out(text: &RequiredText<'_>, column: Column<'_>, templates: Templates<'_>) -> bool {
+    // The filter ignores case only in ASCII.
+    let mut parts = text.text().split(|c: char| text.is_folded() && !c.is_ascii());
+    let may_be_in_variables = runs_in_variables(text).iter().any(|run| column.variables_may_contain(run));
+    !may_be_in_variables && parts.any(|part| templates.may_contain(part) == Ok(false))
+}
+
 /// Whether a match of the text in a template is a match in all its values. Placeholders can make a template look like a
 /// number that its value is not, but a text with a letter matches in neither.
 fn matches_like_in_template(text: &RequiredText<'_>) -> bool {
@@ -75,9 +84,7 @@ struct Sieve<'a> {
 
 impl<'a> Sieve<'a> {
     fn new(column: Column<'a>, templates: Templates<'a>, distinct: &'a Texts) -> Sieve<'a> {
-        let has = |letter: &&str| memchr::memmem::find(distinct.joined().as_bytes(), letter.as_bytes()).is_some();
-        let folds_to_ascii = !distinct.joined().is_ascii() && FOLD_TO_ASCII.iter().any(has);
-        Sieve { column, templates, distinct, folds_to_ascii }
+        Sieve { column, templates, distinct, folds_to_ascii: folds_to_ascii(distinct.joined().as_bytes()) }
     }
 
     /// Returns the templates that may have the [`skeleton`] of one of the texts.

@@ -41,7 +41,7 @@ impl Evaluator {
             partial.memory.set(gatherer.held());
             partial.stats.rows_by_columns += within.len() as u64;
             partial.stats.rows_matched += selected.len() as u64;
-        } else if !needs_records && self.gather_projected(&batch, &selected, partial)? {
+        } else if !needs_records && self.gather_projected(&batch, &selected, None, partial)? {
             partial.stats.rows_by_columns += within.len() as u64;
         } else {
             if !selected.is_empty() {

@@ -45,7 +45,7 @@ impl Evaluator {
                     return Ok(rows);
                 }
                 let times = batch.columns.times()?;
-                Ok(rows.without(&RowSet::passing(times.iter(), |time| !range.contains(time))))
+                Ok(rows.without(&RowSet::passing_numbers(times, |time| !range.contains(&time))))
             }
             (Leading::Field(name), Some(last)) if all_sort_after(name, &last.place.sorted[0], batch)? => {
                 Ok(rows.cleared())
@@ -75,7 +75,7 @@ impl Evaluator {
             (Leading::Time { descending }, _) if self.steps.is_empty() => {
                 rows = first_by_time(rows, batch.columns.times()?, self.wanted, descending);
             }
-            (Leading::Field(name), Some(last)) => rows.intersect(&rows_up_to(name, &last.sorted[0], batch)?),
+            (Leading::Field(name), Some(last)) => rows.intersect(&rows_up_to(name, &last.sorted[0], batch, &rows)?),
             _ => {}
         }
         let is_decided = rows.is_empty() || self.steps.is_empty() && rows.len() <= self.wanted;

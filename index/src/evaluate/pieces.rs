@@ -8,11 +8,21 @@ use vigil_columns::{BodyColumns, ColumnError, Columns, Member, Outline};
 use vigil_model::{LogId, Timestamp};
 use vigil_query::RowSet;
 
+use super::summary::Remainder;
 use super::{Evaluator, Partial};
 use crate::{BodySource, Posting, SourceError};
 
 /// Postings of one log, each with its body within a pack.
 type Members<'a> = &'a [(&'a Posting, &'a Member)];
+
+/// What one worker reads of a pack.
+pub(crate) struct PackShare<'a> {
+    pub(crate) members: Members<'a>,
+    /// Whether the query has no other postings to evaluate in the pack.
+    pub(crate) is_all: bool,
+    /// Further members that the query admits, and of which no row matches.
+    pub(crate) ruled_out: Members<'a>,
+}
 
 /// Consecutive members, which are one range of rows in each piece. There are several only if all their rows are read.
 struct Run<'a> {
@@ -25,28 +35,38 @@ struct Run<'a> {
 }
 
 impl Run<'_> {
+    /// Returns its number of rows in all pieces, or 0 unless it is whole.
+    fn whole_rows(&self) -> usize {
+        if self.is_whole { self.last.positions.end - self.first.positions.start } else { 0 }
+    }
+
     fn rows(&self, outline: &Outline) -> Range<usize> {
         outline.rows_of(self.first).start..outline.rows_of(self.last).end
     }
 }
 
 impl Evaluator {
-    /// Evaluates the rows of these postings.
+    /// Evaluates the rows of the members.
     pub(crate) fn eval_pack(
         &self,
         pack: &BodyColumns,
-        members: Members<'_>,
+        &PackShare { members, is_all, ruled_out }: &PackShare<'_>,
         log: LogId,
         bodies: &dyn BodySource,
         partial: &mut Partial,
     ) {
         let Some(last) = members.iter().map(|(posting, _)| posting.last).max() else { return };
-        let mut pieces: Vec<usize> = (0..pack.outlines().len()).collect();
+        // A day of a member then lacks its posting only if nothing in it matches, so no times need to be read.
+        let admits_all_days =
+            is_all && pack.outlines().iter().all(|outline| self.plan.time.covers(outline.first, outline.last));
+        let runs = self.runs(members, admits_all_days);
+        let admitted_rows = runs.iter().chain(&self.runs(ruled_out, admits_all_days)).map(Run::whole_rows).sum();
+        let everything = || Remainder { pieces: (0..pack.outlines().len()).collect(), bytes_read: 0 };
+        let Remainder { mut pieces, bytes_read: mut bytes } =
+            self.eval_summary(pack, admitted_rows, log, partial).unwrap_or_else(everything);
         let urgency = |outline: &Outline| self.order.urgency(outline.first, outline.last);
         // The first rows may fill the page, which makes the other pieces too late.
         pieces.sort_by_key(|piece| Reverse(urgency(&pack.outlines()[*piece])));
-        let runs = self.runs(members);
-        let mut bytes = 0;
         let mut failed = Vec::new();
         for piece in pieces.into_iter().take_while(|_| !self.supervisor.is_stopped()) {
             match self.eval_piece(pack, piece, &runs, log, partial) {
@@ -56,7 +76,7 @@ impl Evaluator {
         }
         // A piece fails if it is damaged, or if the pack has been split meanwhile. The records tell which.
         let mut complete = 0;
-        for (posting, member) in members {
+        for (posting, member) in members.iter().take_while(|_| failed.is_empty() || !self.supervisor.is_stopped()) {
             if failed.iter().all(|piece| pack.outlines()[*piece].rows_of(member).is_empty()) {
                 complete += 1;
                 continue;
@@ -71,13 +91,13 @@ impl Evaluator {
     }
 
     /// Joins members, so that the cost of a piece does not grow with their number.
-    fn runs<'a>(&self, members: Members<'a>) -> Vec<Run<'a>> {
+    fn runs<'a>(&self, members: Members<'a>, admits_all_days: bool) -> Vec<Run<'a>> {
         // A query for rows may skip any member once its page is full.
         let aggregates = self.gatherer.is_some();
         let mut runs: Vec<Run<'a>> = Vec::new();
         // A member has one posting for each day of its events.
         for days in members.chunk_by(|(_, member), (_, next)| aggregates && member.number == next.number) {
-            let is_whole = self.is_whole(days);
+            let is_whole = aggregates && admits_all_days || self.is_whole(days);
             let run = |&(posting, member)| Run { posting, first: member, last: member, is_whole };
             let (_, member) = days[0];
             match runs.last_mut() {

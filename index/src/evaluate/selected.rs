@@ -19,6 +19,7 @@ impl Evaluator {
         &self,
         batch: &ColumnBatch<'_>,
         selected: &RowSet,
+        weights: Option<&[u16]>,
         partial: &mut Partial,
     ) -> Result<bool, ColumnError> {
         let Partial { gathered: Gathered::Made(gatherer), scratch, memory, stats, .. } = partial else {
@@ -33,7 +34,9 @@ impl Evaluator {
         let arena = Bump::new();
         let projection = Projection::read(inputs, batch, selected, &arena)?;
         let mut cells = Vec::new();
-        for (row, times) in projection.distinct(selected).into_iter().take_while(|_| !self.supervisor.is_stopped()) {
+        for (row, times) in
+            projection.distinct(selected, weights).into_iter().take_while(|_| !self.supervisor.is_stopped())
+        {
             projection.load(row, None, &mut cells);
             self.steps.run(View::cells(scratch, &cells), &mut |view| {
                 gatherer.add_times(&view, times);

@@ -3,6 +3,8 @@
 //! Among many groups, each lookup waits for memory several times in a row. Taking one step for all keys before the next
 //! lets those waits overlap.
 
+use vigil_model::bytes;
+
 use super::lookup::hash_of;
 use super::{Groups, Part, key_of};
 use crate::aggregates::Aggregate;
@@ -49,7 +51,8 @@ impl Groups {
         let guesses: Vec<_> = hashes.iter().map(|hash| self.lookup.guess(*hash)).collect();
         let known_key = |guess: &Option<usize>| guess.map_or(&[][..], |number| key_of(&self.keys, &self.ends, number));
         let guessed_keys: Vec<&[u8]> = guesses.iter().map(known_key).collect();
-        let are_right: Vec<bool> = keys.clone().zip(guessed_keys).map(|(key, guessed)| key == guessed).collect();
+        let are_right: Vec<bool> =
+            keys.clone().zip(guessed_keys).map(|(key, guessed)| bytes::equal(key, guessed)).collect();
         let slot = |(n, key): (usize, &[u8])| {
             guesses[n].filter(|_| are_right[n]).or_else(|| self.find_or_make_hashed(key, hashes[n]))
         };

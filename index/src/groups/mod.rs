@@ -8,7 +8,7 @@ mod sent;
 
 use std::sync::Arc;
 
-use vigil_model::Timestamp;
+use vigil_model::{Timestamp, bytes};
 use vigil_query::common::column_name;
 use vigil_query::{GroupKey, Stats, TimeRange};
 
@@ -184,6 +184,13 @@ impl Groups {
         tasks[task].add(aggregate, &|_| cell, times, &mut self.budget, &mut self.scratch);
     }
 
+    /// Like [`Groups::add_value`] for `count` integers with this sum. The task must sum them.
+    pub(crate) fn add_total(&mut self, slot: usize, task: usize, total: i128, count: u64) {
+        let aggregate = &mut self.aggregates[slot * self.shape.tasks.len() + task];
+        let Aggregate::Sum(sum) = aggregate else { unreachable!("the task sums") };
+        sum.add_total(total, count);
+    }
+
     /// Finds or creates the group for `self.key`.
     #[inline]
     fn find_or_make(&mut self) -> Option<usize> {
@@ -195,7 +202,7 @@ impl Groups {
 
     #[inline]
     fn find_or_make_hashed(&mut self, key: &[u8], hash: u64) -> Option<usize> {
-        let is_it = |number: u32| key_of(&self.keys, &self.ends, number as usize) == key;
+        let is_it = |number: u32| bytes::equal(key_of(&self.keys, &self.ends, number as usize), key);
         if let Some(number) = self.lookup.find(hash, key, is_it) {
             return Some(number as usize);
         }

@@ -5,6 +5,7 @@ mod corpus;
 mod damage;
 mod queries;
 mod steps;
+mod streams;
 mod templates;
 mod typed;
 

@@ -40,20 +40,10 @@ pub(super) struct Labels<'a> {
 
 impl<'a> Labels<'a> {
     pub(super) fn choose(samples: &[Record<'a>]) -> Labels<'a> {
-        let mut candidates = BTreeSet::new();
-        for record in samples {
-            match record.get(STREAM_FIELDS).and_then(|value| value.as_str()) {
-                Some(listed) => candidates.extend(listed.split([',', ';'])),
-                None => candidates.extend(roles::LABELS),
-            }
-        }
         let kinds: Vec<u64> = samples.iter().map(kind_of).collect();
         let mut ranked = Vec::new();
-        for name in candidates.into_iter().take(CANDIDATES_MAX) {
-            let value = |record: &Record<'a>| {
-                record.raw_fields().find(|field| field.name() == name.as_bytes()).map(|field| field.tagged())
-            };
-            let values: Vec<_> = samples.iter().map(value).collect();
+        for name in candidates(samples) {
+            let values = values_of(name, samples);
             let distinct = values.iter().collect::<BTreeSet<_>>().len();
             if distinct > 1 {
                 let role = match name {
@@ -88,6 +78,28 @@ impl<'a> Labels<'a> {
         key[self.first_place] = fields << 32 | names.finish() >> 32;
         key
     }
+}
+
+/// Returns the labels of the streams. Where none are declared, any text that tells programs apart counts as one.
+pub(super) fn candidates<'a>(samples: &[Record<'a>]) -> BTreeSet<&'a str> {
+    let declared = |record: &Record<'a>| record.get(STREAM_FIELDS).and_then(|value| value.as_str());
+    let mut names: BTreeSet<_> = samples.iter().filter_map(declared).flat_map(|list| list.split([',', ';'])).collect();
+    if let Some(undeclared) = samples.iter().find(|record| declared(record).is_none()) {
+        let kinds: Vec<u64> = samples.iter().map(kind_of).collect();
+        let names_programs = |name: &&str| {
+            let is_in_all = samples.iter().all(|record| record.get(name).is_some_and(|value| value.as_str().is_some()));
+            let is_message = roles::MESSAGE.contains(name) || roles::RARER_MESSAGES.contains(name);
+            is_in_all && !is_message && is_telling(&values_of(name, samples), &kinds)
+        };
+        names.extend(undeclared.fields().map(|(name, _)| name).take(CANDIDATES_MAX).filter(names_programs));
+        names.extend(roles::LABELS);
+    }
+    names.into_iter().take(CANDIDATES_MAX).collect()
+}
+
+fn values_of<'a>(name: &str, samples: &[Record<'a>]) -> Vec<Option<&'a [u8]>> {
+    let field = |record: &Record<'a>| record.raw_fields().find(|field| field.name() == name.as_bytes());
+    samples.iter().map(|record| field(record).map(|field| field.tagged())).collect()
 }
 
 fn is_place(label: &str) -> bool {

@@ -42,6 +42,8 @@ fn fields() -> Vec<(&'static str, BoxedStrategy<Encoded>)> {
         ("few", texts("(info|warn|)")),
         ("hex", texts("[0-9a-f]{9}")),
         ("uuid", texts("R-[0-9a-f]{8}-4[0-9a-f]{3}")),
+        ("address", any::<std::net::Ipv4Addr>().prop_map(|it| encoded(Value::Str(&it.to_string()))).boxed()),
+        ("nearly an address", texts("10\\.0\\.0\\.[0-9]{1,2}")),
         ("nearly hex", texts("[0-9a-g]{8}")),
         ("message", texts("(failed |größe|[0-9]{1,20}|web[0-9]|[ .:_]|x{30}|错误){12,24}")),
         ("steps", (0..900_i64).prop_map(|n| encoded(Value::Int(n * 1_000 - 7))).boxed()),
@@ -176,6 +178,7 @@ fn scattered_records_come_back_with_few_or_many_shapes() {
         let records = build(3_000, |n, builder| {
             builder.push(&format!("f{}", n % shapes), Value::Int(n as i64));
             builder.push("scattered", Value::Str(&format!("s{}", n * n % 701)));
+            builder.push("id", Value::Str(&format!("{:016x}", (n as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15))));
             if n % 7 > 1 {
                 builder.push("rising", Value::Str(&format!("r{}", n / 5)));
             }

@@ -6,8 +6,8 @@ use vigil_columns::{BodyColumns, BodyData};
 use vigil_model::{RecordBuilder, Timestamp, Value};
 
 use super::*;
-use crate::packs::encode::{decodes_to, front_and_members, rows_of};
-use crate::stored::{RawCodec, put_blocks};
+use crate::packs::encode::{decodes_to, rows_of};
+use crate::stored::{Front, RawCodec, put_blocks};
 
 const FIRST: BodyRef = BodyRef { block: BlockRef { log: LogNumber(0), seq: 0 }, class: Class::Logs };
 
@@ -99,9 +99,15 @@ fn the_check_of_a_new_pack_notices_other_records_and_seeds() {
 fn a_pack_of_format_5_is_read_and_split() {
     let blocks = sealed(5);
     let stores = Stores::with(&blocks);
-    let mut head = front_and_members(Class::Logs, &plain(&blocks));
-    head[0] = UNDIVIDED;
-    let pack = put_blocks(head, &vigil_columns::encode(&secret_records(0..5 * SIZE)).expect("canonical"), &RawCodec);
+    let records = secret_records(0..5 * SIZE);
+    let raw_len = records.bytes().len() as u32;
+    let mut head = Front { version: UNDIVIDED, class: Class::Logs, count: records.len() as u32, raw_len }.to_bytes();
+    head.extend([5, 0]);
+    for body in plain(&blocks) {
+        head.extend([body.seq as u8, SIZE as u8, 0]);
+        head.extend(body.seed.0);
+    }
+    let pack = put_blocks(head, &vigil_columns::encode(&records).expect("canonical"), &RawCodec);
     let mut ops = vec![Op::put(LOGS, rows::block_key(at(0)), pack)];
     ops.extend((1..5).map(|seq| Op::put(LOGS, rows::block_key(at(seq)), vec![STUB, seq as u8])));
     stores.merged.engine().write(&ops, true).expect("healthy");
@@ -110,4 +116,14 @@ fn a_pack_of_format_5_is_read_and_split() {
     stores.erase(2, 3);
     assert_eq!(stores.copies_of(2, 3), 0);
     stores.assert_same_reads();
+}
+
+#[test]
+fn the_summary_counts_the_streams_that_an_erasure_leaves_in_the_pack() {
+    let stores = Stores::with_pack(&BLOCKS);
+    let summary = || columns(&stores.merged).summary().expect("sound").expect("the pack is large");
+    assert_eq!(summary().total_rows(), 18_000);
+    assert!(summary().knows("service") && summary().knows("absent") && !summary().knows("n"));
+    stores.erase(17, 0);
+    assert_eq!(summary().field("service").map(|total| total.filled), Some(16 * 999));
 }

@@ -142,6 +142,11 @@ impl<'a> RequiredText<'a> {
         }
     }
 
+    /// Whether it matches in any case.
+    pub fn is_folded(&self) -> bool {
+        matches!(self.0, Search::Folded(_))
+    }
+
     /// Whether it must start, and whether it must end, at a word boundary.
     pub fn word_boundaries(&self) -> (bool, bool) {
         match self.0 {

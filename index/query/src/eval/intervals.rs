@@ -2,6 +2,7 @@
 //!
 //! The ends are found by bisection with the comparison itself, which thus stays the only definition of what matches.
 
+use std::net::Ipv4Addr;
 use std::ops::RangeInclusive;
 
 use vigil_model::Value;
@@ -30,6 +31,17 @@ impl ValueTest<'_> {
         let start = first_key(&keys, |key| within(&value(key), low.as_ref(), None));
         let end = first_key(&keys, |key| !within(&value(key), None, high.as_ref()));
         Some(if start < end { start as i64..=(end - 1) as i64 } else { RangeInclusive::new(1, 0) })
+    }
+
+    /// Returns the numbers of the IPv4 addresses that match, or `None` if they need not be consecutive.
+    pub fn addresses(&self) -> Option<RangeInclusive<i64>> {
+        let number = |address: Ipv4Addr| i64::from(address.to_bits());
+        match self.0 {
+            Test::Verbatim(test) => ValueTest(test).addresses(),
+            Test::IpRange(range) => Some(number(range.first.to_ipv4_mapped()?)..=number(range.last.to_ipv4_mapped()?)),
+            Test::Exact(text) => text.parse().ok().map(number).map(|only| only..=only),
+            _ => None,
+        }
     }
 
     /// Whether [`ValueTest::interval`] may know the answer.

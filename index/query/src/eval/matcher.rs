@@ -60,6 +60,19 @@ impl Matcher {
         assert_eq!(self.time, TimeRange::ALL, "the caller selects by time");
         self.root.select(batch, within)
     }
+
+    /// Like [`Matcher::select`], but passes over the conditions on which the batch fails. Returns whether there was none.
+    pub fn narrow<B: Batch>(&self, batch: &B, rows: &mut RowSet) -> bool {
+        let conditions = if let Node::And(parts) = &self.root { parts } else { std::slice::from_ref(&self.root) };
+        let mut is_exact = self.time == TimeRange::ALL;
+        for condition in conditions {
+            match condition.select(batch, rows) {
+                Ok(selected) => *rows = selected,
+                Err(_) => is_exact = false,
+            }
+        }
+        is_exact
+    }
 }
 
 impl Node {

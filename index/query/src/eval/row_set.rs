@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use vigil_model::bytes::mask;
+
 /// Some of the rows of a batch. Sets can be combined only if they were created for the same number of rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RowSet {
@@ -31,9 +33,24 @@ impl RowSet {
         set
     }
 
+    /// Like [`RowSet::passing`], in vector instructions if the test has no branches.
+    #[inline]
+    pub fn passing_numbers<T: Copy>(numbers: &[T], passes: impl Fn(T) -> bool) -> RowSet {
+        let word = |numbers: &[T]| {
+            let mut flags = [0; 64];
+            flags.iter_mut().zip(numbers).for_each(|(flag, number)| *flag = u8::from(passes(*number)));
+            mask(&flags, |flag| flag != 0)
+        };
+        RowSet { words: numbers.chunks(64).map(word).collect() }
+    }
+
     /// Returns the positions of those `codes` that are in this set, as a set for a batch with one code per row.
     #[must_use]
     pub fn look_up(&self, codes: &[u16]) -> RowSet {
+        if let Some(range) = self.as_range() {
+            let (start, len) = (range.start as u16, range.len() as u16);
+            return RowSet::passing_numbers(codes, |code| code.wrapping_sub(start) < len);
+        }
         let mut table = vec![0_u8; 64 * self.words.len()];
         self.iter().for_each(|n| table[n] = 1);
         let bits =
@@ -45,6 +62,14 @@ impl RowSet {
         };
         let (whole, rest) = codes.as_chunks();
         RowSet { words: whole.iter().map(word).chain(rest.chunks(64).map(bits)).collect() }
+    }
+
+    /// Returns the rows if there are some and they are consecutive.
+    fn as_range(&self) -> Option<Range<usize>> {
+        let start = self.iter().next()?;
+        let last_word = self.words.iter().rposition(|word| *word != 0)?;
+        let end = 64 * last_word + self.words[last_word].ilog2() as usize + 1;
+        (end - start == self.len()).then_some(start..end)
     }
 
     /// Returns an empty set for the same batch.

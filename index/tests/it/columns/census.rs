@@ -16,7 +16,7 @@ const NAMES: [&str; 11] =
 const LABELS: [&str; 6] = ["", ",", "app,host", "app;source", "source", "level,message"];
 
 /// Generates events with random values under those names.
-fn events() -> impl Strategy<Value = Records> {
+pub(super) fn events() -> impl Strategy<Value = Records> {
     let names = prop::sample::subsequence(NAMES.to_vec(), 0..6);
     let labels = prop::option::of(prop::sample::select(&LABELS[..]));
     let has_own_stream = prop::bool::weighted(0.01);

@@ -34,7 +34,8 @@ const STEPS: [&str; 20] = [
     "unroll by (n)",
 ];
 
-const HEADS: [&str; 16] = [
+const HEADS: [&str; 17] = [
+    "stats by (zone, host) avg(n) if (took:>2) a, count() if (user3) b",
     "stats by (zone) sum(n) a, count() b",
     "stats by (host, level) count() a",
     "stats by (_time:1h, zone) rate() a, max(_time) b",
@@ -54,7 +55,7 @@ const HEADS: [&str; 16] = [
 ];
 
 /// Returns the query as stored fields, as a search and as LogsQL mean it.
-fn dialects(text: &str) -> [Query; 3] {
+pub(super) fn dialects(text: &str) -> [Query; 3] {
     let as_logsql = parse_with(text, Timestamp(0), &ParseOptions::LOGSQL).expect(text);
     [parse(text), parse(text).with_common_fields(), logsql::lower(as_logsql)]
 }

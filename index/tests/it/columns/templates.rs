@@ -178,5 +178,22 @@ proptest! {
             let query = super::parse(&format!("{filter} | extract '{pattern}' | stats by (a, b) count()"));
             layouts.check(&query, super::ALL_ROWS);
         }
+        let literal: String = [first, second].concat().chars().map(|c| format!("\\x{{{:x}}}", u32::from(c))).collect();
+        let regexes = ["", "(?i)"].map(|case| format!("extract_regexp `{case}{literal}(?P<k>.?)`"));
+        for step in regexes.iter().map(String::as_str).chain(["unpack_logfmt fields (k, err)"]) {
+            layouts.check(&super::parse(&format!("* | {step} | stats by (k, err) count()")), super::ALL_ROWS);
+        }
+    }
+}
+
+#[test]
+fn templates_are_not_loaded_for_a_word_that_they_lack() {
+    let layouts = stored(&["Connection 7 refused: соединение отклонено".to_owned()], 1);
+    for (word, is_there) in [("refused", true), ("отклонено", true), ("unavailable", false), ("недоступно", false)]
+    {
+        let filter = Filter::field("message", FieldTest::CasedPhrase(word.to_owned()));
+        let query = vigil_query::Query { filter, ..super::parse("* | stats count()") };
+        let stats = layouts.columns[1].ask(&query, 1, None).expect("no cursor").stats;
+        assert_eq!((stats.rows_matched == 1, stats.bytes_read > 4_000), (is_there, is_there), "{word}");
     }
 }

@@ -56,6 +56,30 @@ fn addresses_and_sets_agree_in_every_spelling() {
 }
 
 #[test]
+fn a_column_of_addresses_agrees_with_their_texts() {
+    let layouts =
+        stored(["0.0.0.0", "10.3.255.255", "10.4.0.0", "10.4.255.255", "10.40.0.1", "255.255.255.255"].map(Value::Str));
+    for (filter, expected) in [
+        ("x:ip_range(10.4.0.0/16)", 2),
+        ("x:ip_range(0.0.0.0/0)", 6),
+        ("x:ip_range('::/0')", 6),
+        ("x:=10.4.0.0", 1),
+        ("x:=10.04.0.0", 0),
+        ("x:'4.255'", 1),
+    ] {
+        assert_eq!(layouts.check_filter(parse(filter).filter), expected, "{filter}");
+    }
+}
+
+#[test]
+fn sums_of_integers_agree_beyond_their_range() {
+    let layouts = stored(INTEGERS.into_iter().chain([i64::MAX; 9]).map(Value::Int));
+    for keys in ["", "by (x)"] {
+        layouts.check(&parse(&format!("* | stats {keys} sum(x) a, avg(x) if (x:<0) b")), ALL_ROWS);
+    }
+}
+
+#[test]
 fn an_id_equals_only_its_own_digits() {
     let ids: Vec<String> = (0..16_u64).map(|n| format!("id-{:09x}", n * 0x1_1111_1111)).collect();
     let layouts = stored(ids.iter().map(|id| Value::Str(id)));
