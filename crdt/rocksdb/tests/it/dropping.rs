@@ -132,7 +132,7 @@ fn purging_the_ends_of_several_logs_does_not_rewrite_their_older_rows() {
     let mut append = |blocks: u64| {
         for n in 0..2 * blocks {
             let local_seq = store.last_local_seq() + 1;
-            let body = secret_records(local_seq * 40..(local_seq + 1) * 40);
+            let body = secret_records(local_seq * 200..(local_seq + 1) * 200);
             let blocks = vec![authors[n as usize % 2].seal(Class::Logs, &body).pack(&store, local_seq)];
             store.commit(&Commit { blocks, ..Commit::default() }, false).expect("room enough");
         }
@@ -143,7 +143,7 @@ fn purging_the_ends_of_several_logs_does_not_rewrite_their_older_rows() {
         store.purge(&store.log_heads().into_iter().map(last).collect::<Vec<_>>()).expect("healthy");
         sorted_files(dir.path())
     };
-    // A purge also covers the blocks that a pack could have begun with.
+    // A purge also covers the blocks that a pack could have begun with: up to 32 MiB, less than half of each log.
     let before = append(1_500);
     let after = append(1);
     let written: u64 = after.iter().filter(|(name, _)| !before.contains_key(*name)).map(|(_, bytes)| bytes).sum();

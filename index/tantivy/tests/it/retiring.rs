@@ -106,7 +106,7 @@ fn a_search_does_not_open_days_without_its_class() {
     let root = tempfile::tempdir().expect("a place for tests");
     let mut partitions = open(root.path(), Verify::AtOnce);
     // More days than stay open.
-    (0..70).for_each(|day| add(&mut partitions, Class::Control, &records(day, 1, "checkpoint")));
+    (0..135).for_each(|day| add(&mut partitions, Class::Control, &records(day, 1, "checkpoint")));
     retire_logs(&mut partitions, 0);
     fs::remove_dir_all(root.path()).expect("writable");
     assert_eq!(indexed(&partitions, Class::Logs), [].into());
