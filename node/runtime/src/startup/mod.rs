@@ -33,7 +33,7 @@ use crate::ingest::inputs::{Inputs, Opening};
 use crate::ingest::{inputs, plugins};
 use crate::node::access;
 
-/// How long in-flight requests may take to finish during shutdown.
+/// How long in-flight requests and inputs may take to finish during shutdown.
 const DRAIN: Duration = Duration::from_secs(4);
 /// Tokio uses its threads for blocking work in rotation. After a burst, it thus keeps one for each job that arrives
 /// within this time, however short the jobs are.
@@ -238,11 +238,11 @@ async fn serve(
     stopper: Stopper,
     (inputs, mut stop_requested): (Inputs, watch::Receiver<bool>),
 ) {
-    let shared = node.foundation.shared.clone();
+    let shared = &node.foundation.shared;
     // Not `stopping`, which a join opens before it has answered.
     let closing = Latch::default();
     let following = node.tasks.worker(Plan::new("inputs").stop_when(&closing), Upkeep::new(inputs));
-    tokio::spawn(async move {
+    let close_inputs = async {
         tokio::select! {
             _ = stop_requested.changed() => service_manager::stopping(),
             () = shared.restart.notified() => {
@@ -250,14 +250,16 @@ async fn serve(
                 clock::timer(RESPONSE_GRACE).await;
             }
         }
+        shutdown_watchdog::start_watchdog();
         shared.stopping.open();
         closing.open();
         stopper.stop();
-    });
-    if !server.serve(listener, DRAIN).await {
+        if tokio::time::timeout(DRAIN, following).await.is_err() {
+            tracing::warn!("timed out storing the last events from sockets and files");
+        }
+    };
+    let (is_drained, ()) = tokio::join!(server.serve(listener, DRAIN), close_inputs);
+    if !is_drained {
         tracing::warn!("some requests were still in flight and were aborted");
-    }
-    if tokio::time::timeout(DRAIN, following).await.is_err() {
-        tracing::warn!("timed out storing the last events from sockets and files");
     }
 }
