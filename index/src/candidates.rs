@@ -1,7 +1,7 @@
 //! Finds the bodies that a query reads, in the index and in the in-memory buffer.
 
 use vigil_model::{Class, Timestamp};
-use vigil_query::TimeRange;
+use vigil_query::{RowSet, TimeRange};
 
 use crate::evaluate::Evaluator;
 use crate::execute::Select;
@@ -11,6 +11,8 @@ use crate::{Posting, Prune, SourceError, Sources};
 /// Bodies that are ruled out are listed only if there are at most this many for each that may match, and at least this
 /// many of those.
 const RULED_OUT_RATIO: usize = 32;
+/// Nor are they listed if only one block in this many is ruled out. Most packs then have none.
+const RULED_OUT_RARELY: usize = 512;
 
 /// The postings that a query admits. Both lists are sorted by body, and no body is in both.
 pub(crate) struct Candidates {
@@ -35,7 +37,7 @@ impl Candidates {
 
         let mut matching = None;
         let may_use_summaries = *class == Class::Logs && prune != Prune::All && evaluator.may_need_only_labels();
-        if may_use_summaries && let Some(time) = dense_span(&postings) {
+        if may_use_summaries && let Some(time) = span_with_gaps(&postings) {
             let bodies = matching.insert(Vec::from_iter(postings.iter().map(|posting| posting.at)));
             bodies.sort();
             postings = sources.index.postings(&Prune::All, *class, &plan.time.intersect(&time))?;
@@ -61,11 +63,17 @@ impl Candidates {
     }
 }
 
-/// Returns the time around the postings, or `None` if they are only a small part of the bodies in it.
-fn dense_span(postings: &[Posting]) -> Option<TimeRange> {
+/// Returns the time around the postings, or `None` if they are a small part of the blocks in it, or nearly all.
+fn span_with_gaps(postings: &[Posting]) -> Option<TimeRange> {
     let local_seqs = || postings.iter().map(|posting| posting.local_seq);
-    let blocks = local_seqs().max()? - local_seqs().min()?;
-    if postings.len() < RULED_OUT_RATIO || blocks > (RULED_OUT_RATIO * postings.len()) as u64 {
+    let start = local_seqs().min()?;
+    let blocks = (local_seqs().max()? - start) as usize + 1;
+    if postings.len() < RULED_OUT_RATIO || blocks > RULED_OUT_RATIO * postings.len() {
+        return None;
+    }
+    let mut listed = RowSet::none(blocks);
+    local_seqs().for_each(|local_seq| listed.insert_if((local_seq - start) as usize, true));
+    if (blocks - listed.len()) * RULED_OUT_RARELY < blocks {
         return None;
     }
     let first = postings.iter().map(|posting| posting.first.0).min()?;

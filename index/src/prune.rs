@@ -58,6 +58,8 @@ impl Prune {
                 Reference::Stored(name) => {
                     Prune::or([of_named(field_hash(name.as_bytes()), test), of_lists(name, test)])
                 }
+                // Messages are mostly too long for field-word terms, so a lookup of each possible name rules out little.
+                Reference::Common(CommonField::Message) => of_any(test),
                 Reference::Common(field) => of_common(field, test),
             },
         }

@@ -4,7 +4,7 @@ use vigil_columns::BodyColumns;
 use vigil_model::LogId;
 use vigil_model::common::CommonField;
 use vigil_query::common::Reference;
-use vigil_query::{Field, Filter, RowSet};
+use vigil_query::{Field, FieldTest, Filter, RowSet};
 
 use super::{Evaluator, Gathered, Partial};
 use crate::columns::{ColumnBatch, StreamBatch};
@@ -74,6 +74,7 @@ fn may_test_only_labels(filter: &Filter) -> bool {
         Filter::All => true,
         Filter::Not(inner) => may_test_only_labels(inner),
         Filter::And(parts) | Filter::Or(parts) => parts.iter().all(may_test_only_labels),
+        Filter::Field { test: FieldTest::Compare(..) | FieldTest::Range { .. } | FieldTest::IpRange(_), .. } => false,
         Filter::Field { field: Field::Named(name), .. } => {
             Reference::of(name) != Reference::Common(CommonField::Message)
         }

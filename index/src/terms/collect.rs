@@ -23,6 +23,11 @@ const MULTILINE_BYTES_MIN: usize = 200;
 const BUCKETS_MAX: usize = 256;
 /// A body with more trigrams gets [`ShortTerm::MANY_TRIGRAMS`] for the rest.
 const TRIGRAMS_MAX: usize = 512;
+/// A field with more words in one body gets [`ShortTerm::long`] for the rest. Such words are mostly names that occur in no
+/// other field, so listing them with their field would double the dictionary and rule out little.
+const FIELD_WORDS_MAX: u8 = 16;
+/// Fields that share a counter reach [`FIELD_WORDS_MAX`] together, which only makes the index less selective.
+const FIELD_COUNTERS: usize = 4_096;
 
 /// The terms of a body.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -95,6 +100,8 @@ pub struct TermCollector {
     /// A bit for each [`Shape`] that occurred.
     shapes: u8,
     trigrams: usize,
+    /// The field-word terms listed so far, by the hash of the field.
+    field_words: Box<[u8; FIELD_COUNTERS]>,
     text: String,
     tokens: Tokens,
     new_words: Vec<usize>,
@@ -112,6 +119,7 @@ impl Default for TermCollector {
             seen_fields: Seen::new(),
             shapes: 0,
             trigrams: 0,
+            field_words: Box::new([0; FIELD_COUNTERS]),
             text: String::new(),
             tokens: Tokens::default(),
             new_words: Vec::new(),
@@ -178,6 +186,7 @@ impl TermCollector {
         self.hashes.clear();
         self.fields.clear();
         self.trigrams = 0;
+        self.field_words.fill(0);
     }
 
     /// Whether a field or line is new in this body. `kind` is the length of the field's name, or [`LINE`].
@@ -303,10 +312,15 @@ impl TermCollector {
     }
 
     fn add_field_word(&mut self, field: u64, word: &[u8]) {
+        let counter = field as usize % FIELD_COUNTERS;
         if is_number(word) {
             self.add_hash(field_number_hash(field, word));
+        } else if self.field_words[counter] == FIELD_WORDS_MAX {
+            self.add_short(ShortTerm::long(field));
         } else if shape(word).is_none() {
+            let listed = self.terms.len();
             self.add_short(ShortTerm::field_word(field, cut(word)));
+            self.field_words[counter] += u8::from(self.terms.len() > listed);
         }
     }
 

@@ -8,7 +8,7 @@
 //! - for those, the shapes that occur, and the letter trigrams of words that are neither decimal nor hexadecimal, for
 //!   prefix and substring searches;
 //! - per field: that it is not empty; that it contains a given word, if the value has few words; or that it has many
-//!   words.
+//!   words, in one value or in the whole body.
 //!
 //! *Hashed* terms can only be looked up whole:
 //!
@@ -33,8 +33,8 @@ pub(crate) use hash::term_hash;
 pub(crate) use shape::{Shape, can_contain, is_number, shape};
 pub(crate) use tokens::Tokens;
 
-/// Raised with every change to the terms of a record. The indexes in cold storage outlive a release, and those of another
-/// version are not used.
+/// Raised with every change after which a filter of one release can miss the terms of another. The indexes in cold storage
+/// outlive a release, and those of another version are not used.
 pub const TERMS_VERSION: u8 = 1;
 
 /// The first byte of a term, which identifies its kind. Words are UTF-8, which uses none of these bytes.
@@ -49,7 +49,7 @@ pub(crate) mod kind {
     pub(crate) const FIELD_WORD: u8 = 0xfb;
     /// A non-empty field.
     pub(crate) const PRESENT: u8 = 0xfc;
-    /// A field with more words than [`super::FEW_WORDS`].
+    /// A field whose words do not all have a [`FIELD_WORD`] term.
     pub(crate) const LONG: u8 = 0xfd;
     /// The body's hashed terms are in a filter.
     pub(crate) const FILTER: u8 = 0xfe;

@@ -225,6 +225,23 @@ fn a_body_with_too_many_trigrams_may_contain_any() {
 }
 
 #[test]
+fn the_many_words_of_a_field_are_listed_once() {
+    let user = |n: u8| format!("user{}{}", char::from(b'a' + n / 26), char::from(b'a' + n % 26));
+    let mut records = Records::new();
+    for n in 0..200 {
+        let mut fields = RecordBuilder::new();
+        fields.push("user", Value::Str(&user(n)));
+        fields.push("app", Value::Str("shop"));
+        records.push(&mut fields, Timestamp(0), false).expect("small");
+    }
+    let held = Held::of(&records);
+    let admits = |field, n| held.admits(&Filter::field(field, FieldTest::Exact(user(n))));
+    assert!(held.listed.len() < 250, "{} terms", held.listed.len());
+    assert!((0..200).all(|n| admits("user", n) && !admits("app", n)));
+    assert!(!admits("user", 200));
+}
+
+#[test]
 fn a_collector_starts_each_body_afresh() {
     let mut collector = TermCollector::default();
     let records = with_words((0..3).map(id).chain(["web 7".to_owned()]));
