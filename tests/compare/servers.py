@@ -17,6 +17,8 @@ from typing import ClassVar, Self
 Parameters = Mapping[str, object]
 Request = tuple[str, Parameters]
 
+IDLE_CORES = 0.04  # VictoriaLogs needs half of this for 90 days of data when it does nothing.
+
 
 class Server(abc.ABC):
     """A server process. Use it in `with`, which starts it on an empty folder and stops it."""
@@ -102,7 +104,7 @@ class Server(abc.ABC):
         while True:
             before = self.cpu()
             time.sleep(7)
-            if self.cpu() - before < 0.07 and not self.is_merging():
+            if (self.cpu() - before) / 7 < IDLE_CORES and not self.is_merging():
                 return
 
     def timed(self, request: Request) -> tuple[float, bytes]:
