@@ -135,11 +135,14 @@ pub struct OperationStatistics {
     pub service: String,
     pub name: String,
     pub kind: String,
+    /// The service has too many names, and this one stands for several.
+    #[serde(default)]
+    pub merged: bool,
     #[serde(flatten)]
     pub statistics: CallStatistics,
 }
 
-/// The calls of one service to another, with the durations that the server measured.
+/// The calls of one service to another, with the durations that the server measured, or else the client.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ServiceEdge {
     pub client: String,

@@ -97,3 +97,31 @@ fn a_span_that_was_sent_twice_counts_once_in_tails_hits_and_values() {
     assert_eq!(get("/v1/values/trace_id")["values"][0]["hits"], 1);
     assert_eq!(get("/v1/hits")["series"][0]["total"], 2);
 }
+
+#[test]
+fn names_with_ids_are_capped_and_reported() {
+    let cluster = Cluster::start(1);
+    let client = cluster.sites[0].client();
+    let visit = |id: u64| Span { name: format!("GET /users/{id}"), ..Span::root(id.into(), "web", NOON + id) };
+    client.export_spans(&(1..=5_000).map(visit).collect::<Vec<_>>());
+    assert_eq!(promql(&client, "count(traces_spanmetrics_calls_total)", MIDNIGHT), ["{} 101"]);
+    let merged = r#"sum(traces_spanmetrics_calls_total{span_name="GET /users/{id}"})"#;
+    assert_eq!(promql(&client, merged, MIDNIGHT), ["{} 4900"]);
+    let map = client.service_map();
+    assert_eq!(map["complete"], true);
+    assert!(map["warnings"].to_string().contains("web has too many span names"), "{}", map["warnings"]);
+}
+
+#[test]
+fn the_slowest_span_is_the_exemplar_of_its_bucket() {
+    let cluster = Cluster::start(1);
+    let client = cluster.sites[0].client();
+    let slow = Span { duration_ns: 3_000_000_000, ..Span::root(2, "web", NOON) };
+    client.export_spans(&[Span::root(1, "web", NOON), slow, Span::root(3, "cart", NOON)]);
+    let [start, end] = [NOON - 60, NOON + 60].map(|second| second.to_string());
+    let query = r#"traces_spanmetrics_latency_bucket{service="web"}"#;
+    let found = client.prometheus("query_exemplars", &[("query", query), ("start", &start), ("end", &end)]);
+    assert_eq!(found["data"].as_array().map(Vec::len), Some(1), "{found}");
+    assert_eq!(found["data"][0]["seriesLabels"]["le"], "4.096");
+    assert_eq!(found["data"][0]["exemplars"][0]["labels"]["traceID"], format!("{:032x}", 2));
+}

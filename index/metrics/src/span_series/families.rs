@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use vigil_promql::{LabelMatcher, LabelSet, METRIC_NAME};
-use vigil_traces::statistics::{BUCKET_BOUNDS_NS, Calls, Subject};
+use vigil_traces::statistics::{BUCKET_BOUNDS_NS, Call, Calls, Subject};
 
 use crate::{Metadata, MetricType};
 
@@ -79,7 +79,7 @@ impl Family {
         }
         let bucket = |bound| counter("_bucket", Some((bound as f64 / 1e9).to_string()), Measure::CallsWithin(bound));
         let mut counters = Vec::from(BUCKET_BOUNDS_NS.map(bucket));
-        counters.push(counter("_bucket", Some("+Inf".to_owned()), Measure::Calls));
+        counters.push(counter("_bucket", Some("+Inf".to_owned()), Measure::CallsWithin(i64::MAX)));
         counters.push(counter("_count", None, Measure::Calls));
         counters.push(counter("_sum", None, Measure::Seconds));
         counters
@@ -117,10 +117,22 @@ impl Counter {
 
     pub(super) fn increase(&self, calls: &Calls) -> f64 {
         match self.measure {
-            Measure::Calls => calls.count,
+            Measure::Calls | Measure::CallsWithin(i64::MAX) => calls.count,
             Measure::Errors => calls.errors,
             Measure::Seconds => calls.total_ns / 1e9,
             Measure::CallsWithin(bound) => calls.count_within(bound),
+        }
+    }
+
+    /// Whether a call can be its exemplar. In a histogram, it belongs to the first bucket that counts it.
+    pub(super) fn has_exemplar(&self, call: &Call) -> bool {
+        match self.measure {
+            Measure::CallsWithin(bound) => {
+                let first = BUCKET_BOUNDS_NS.into_iter().find(|bound| call.duration_ns <= *bound);
+                first.unwrap_or(i64::MAX) == bound
+            }
+            Measure::Calls => self.family.counts.is_some(),
+            Measure::Errors | Measure::Seconds => false,
         }
     }
 

@@ -3,6 +3,7 @@
 //! A series has a sample at the end of every step, which counts the spans that ended since midnight UTC. Its value
 //! thus depends neither on the query nor on how far back a node's spans go, and a query reads little more than its days.
 
+mod exemplars;
 mod families;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,22 +61,31 @@ impl SpanSeries<'_> {
         (selection.start - 1).div_euclid(STEP_MS)..selection.end.min(self.now).div_euclid(STEP_MS)
     }
 
-    /// Lists what `items_of` makes of each selected series. Listings often have no time range, and must not read all
-    /// spans, so they cover the last day with spans and the one before.
+    /// Listings often have no time range, and must not read all spans, so they cover the last day with spans and the
+    /// one before. Returns `None` if there is nothing to list.
+    fn listed_steps(&self, selection: &Selection<'_>) -> Result<Option<Range<i64>>, StorageError> {
+        if !is_selected_by(selection.matchers) {
+            return Ok(None);
+        }
+        let steps = self.steps(selection);
+        let steps = midnight_before(steps.start)..steps.end + 1;
+        let latest = self.statistics.latest(steps.clone())?;
+        Ok(latest.map(|latest| steps.start.max(midnight_before(latest) - STEPS_PER_DAY)..steps.end))
+    }
+
+    /// Lists what `items_of` makes of each selected series.
     fn list<T: Ord, I: IntoIterator<Item = T>>(
         &self,
         selection: &Selection<'_>,
         items_of: impl Fn(&Counter, LabelSet) -> I,
     ) -> Result<Listing<T>, StorageError> {
         let counters = Counter::selectable(selection.matchers);
-        let steps = self.steps(selection);
-        let steps = midnight_before(steps.start)..steps.end + 1;
-        let latest = if counters.is_empty() { None } else { self.statistics.latest(steps.clone())? };
-        let Some(latest) = latest else { return Ok(Listing { items: Vec::new(), warnings: Vec::new() }) };
-        let first = steps.start.max(midnight_before(latest) - STEPS_PER_DAY);
+        let Some(steps) = self.listed_steps(selection)? else {
+            return Ok(Listing { items: Vec::new(), warnings: Vec::new() });
+        };
         let mut subjects = BTreeSet::new();
         let mut items = BTreeSet::new();
-        let warnings = self.statistics.read(first..steps.end, steps.end, &mut |_, summary| {
+        let warnings = self.statistics.read(steps.clone(), steps.end, &mut |_, summary| {
             let known = items.len();
             for (subject, _) in summary.iter().filter(|(subject, _)| subjects.insert(Subject::clone(subject))) {
                 for counter in &counters {
@@ -173,11 +183,11 @@ impl SeriesReader for SpanSeries<'_> {
         self.list(selection, |counter, _| [counter.metadata()])
     }
 
-    fn exemplars(&self, _: &Selection<'_>) -> Result<Listing<SeriesExemplars>, StorageError> {
-        Ok(Listing { items: Vec::new(), warnings: Vec::new() })
+    fn exemplars(&self, selection: &Selection<'_>) -> Result<Listing<SeriesExemplars>, StorageError> {
+        self.slowest_calls(selection)
     }
 
-    /// These series count against no limit.
+    /// These series count against no limit of stored series.
     fn cardinality(&self, _: &Selection<'_>, _: usize) -> Result<Cardinality, StorageError> {
         Ok(Cardinality::default())
     }

@@ -1,28 +1,33 @@
 //! Rate, errors and duration of operations, services and the calls between services.
 //!
 //! Spans are grouped by the minute in which they start. A [`MinuteBuilder`] drops the copies among them and pairs
-//! children with parents. The resulting [`Minute`] looks for the remaining parents in its neighbours, and yields one
+//! them with their callers. The resulting [`Minute`] looks for the other callers in its neighbours, and yields one
 //! [`Summary`] for the *steps* of 15 seconds in which spans start and end. The result depends only on the set of spans,
 //! so all nodes agree.
 
 mod builder;
 mod calls;
 mod minute;
+mod names;
+mod operation;
+mod peer;
 mod summary;
+mod tally;
 #[cfg(test)]
 mod tests;
 
 use std::collections::BTreeMap;
 
 pub use builder::{FIELDS, MinuteBuilder, RecordPlace, SpanValues};
-pub use calls::{BUCKET_BOUNDS_NS, Calls};
+pub use calls::{BUCKET_BOUNDS_NS, Call, Calls};
 pub use minute::Minute;
+pub use names::{ID_PLACEHOLDER, NameLimit, OTHER_NAMES};
 pub use summary::{Connection, Subject, Summary};
 use vigil_model::Timestamp;
 
 pub const STEP_MS: i64 = 15_000;
 pub const STEPS_PER_MINUTE: i64 = 4;
-/// How many minutes before and after its own a span's parent is looked for.
+/// How many minutes before and after its own a span's parent and links are looked for.
 pub const PARENT_REACH_MINUTES: i64 = 5;
 
 pub const STEPS_PER_DAY: i64 = 86_400_000 / STEP_MS;

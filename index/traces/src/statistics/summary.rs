@@ -64,6 +64,14 @@ impl Summary {
         }
     }
 
+    /// Adds the calls of one subject to those of another.
+    pub(super) fn rename(&mut self, from: &Subject, to: &Subject) {
+        if let Some(mut calls) = self.0.remove(from) {
+            calls.is_merged = true;
+            self.add(to, &calls);
+        }
+    }
+
     pub fn memory_bytes(&self) -> usize {
         let text_bytes = |subject: &Subject| match subject {
             Subject::Operation { service, name, .. } => service.len() + name.len(),

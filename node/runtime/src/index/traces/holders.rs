@@ -11,13 +11,14 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use vigil_index::wire::{decode_query, encode_query};
 use vigil_index::{BodySource, QueryError};
-use vigil_model::{BlockRef, BodyRef, Class, LogId, LogNumber, Timestamp, Value, ranges};
+use vigil_model::{BlockRef, BodyRef, Class, LogId, LogNumber, Timestamp, ranges};
 use vigil_query::{Filter, Query, TimeRange};
-use vigil_traces::statistics::{FIELDS, RecordPlace, SpanValues, minute_of};
+use vigil_traces::statistics::minute_of;
 
 use super::Spans;
 use super::bodies::{self, Bodies, Visit};
 use super::catalog::times_of_minutes;
+use super::sent_spans::{SentBody, SentSpans};
 use crate::base::calls::{CallRefusal, Kind};
 use crate::base::limits::MATCHING_RANGES_MAX;
 use crate::index::remote::{Answered, Answers, Asked, Lacking, Share, failed};
@@ -66,26 +67,6 @@ pub(super) struct MinuteBlocks {
     pub(super) bodies: u64,
     /// Changes when they do, or when the holder hides spans or brings them back.
     pub(super) version: u64,
-}
-
-#[derive(Default, Serialize, Deserialize)]
-struct SentSpans {
-    /// For each body, its spans one after the other, each a [`SentSpan`].
-    bodies: Vec<(LogId, u64, Vec<u8>)>,
-    /// Why some could not be read.
-    problems: BTreeSet<String>,
-}
-
-/// The offset, the start and the values of [`FIELDS`].
-type SentSpan<'a> = (u32, i64, [SentValue<'a>; FIELDS.len()]);
-
-/// Statistics ignore values of other types.
-#[derive(Serialize, Deserialize)]
-enum SentValue<'a> {
-    Null,
-    Int(i64),
-    Float(f64),
-    Str(&'a str),
 }
 
 /// Returns what stands for the local sequence number of a body that is on a member or in cold storage.
@@ -156,10 +137,10 @@ impl Spans<'_> {
         let mut problems: BTreeSet<String> = answers.missing.iter().map(super::warning).collect();
         for (member, covered, sent) in answers.parts {
             problems.extend(sent.problems.iter().map(|problem| format!("{member}: {problem}")));
-            for (log, seq, bytes) in sent.bodies {
+            for (log, seq, body) in sent.into_bodies() {
                 self.supervisor.check()?;
                 let number = self.queries.store.log_number(&log).filter(|_| covered.contains(&log, seq));
-                if number.and_then(|log| visit_sent(&bytes, number_of(BlockRef { log, seq }), visit)).is_none() {
+                if number.and_then(|log| body.visit(number_of(BlockRef { log, seq }), visit)).is_none() {
                     problems.insert(format!("{member} sent malformed spans"));
                 }
             }
@@ -175,21 +156,6 @@ fn everything() -> Query {
 /// Returns the minutes from the first to the last of these.
 fn span_of(minutes: &BTreeSet<i64>) -> Range<i64> {
     minutes.first().zip(minutes.last()).map_or(0..0, |(first, last)| *first..last.saturating_add(1))
-}
-
-fn visit_sent(mut bytes: &[u8], local_seq: u64, visit: Visit<'_>) -> Option<()> {
-    while !bytes.is_empty() {
-        let ((offset, start, values), rest) = postcard::take_from_bytes::<SentSpan<'_>>(bytes).ok()?;
-        bytes = rest;
-        let values: SpanValues<'_> = values.map(|value| match value {
-            SentValue::Null => Value::Null,
-            SentValue::Int(number) => Value::Int(number),
-            SentValue::Float(number) => Value::Float(number),
-            SentValue::Str(text) => Value::Str(text),
-        });
-        visit(RecordPlace { local_seq, offset }, Timestamp(start), &values);
-    }
-    Some(())
 }
 
 /// Answers from now on the members that lack spans.
@@ -264,15 +230,14 @@ fn spans_of(spans: &Spans<'_>, minutes: &BTreeSet<i64>, damaged: &mut Share) -> 
     let blocks: BTreeMap<u64, BlockRef> = wanted.iter().map(|(at, local_seq)| (*local_seq, at.block)).collect();
     let mut memory = supervisor.reserve(0);
     let mut read = |wanted: Bodies| -> Result<_, QueryError> {
-        let mut encoded: BTreeMap<u64, Vec<u8>> = BTreeMap::new();
+        let mut encoded: BTreeMap<u64, SentBody> = BTreeMap::new();
         memory.set(0);
         let problems = bodies::read(spans, &catalog.source, wanted, &mut |place, start, values| {
             if minutes.contains(&minute_of(start)) {
-                let bytes = encoded.entry(place.local_seq).or_default();
-                let before = bytes.len();
-                let span: SentSpan<'_> = (place.offset, start.0, values.each_ref().map(sent_value));
-                *bytes = postcard::to_extend(&span, std::mem::take(bytes)).expect("a vector takes everything");
-                memory.grow(bytes.len() - before);
+                let body = encoded.entry(place.local_seq).or_default();
+                let before = body.bytes();
+                body.push(place.offset, start, values);
+                memory.grow(body.bytes() - before);
             }
         })?;
         supervisor.check()?;
@@ -286,18 +251,14 @@ fn spans_of(spans: &Spans<'_>, minutes: &BTreeSet<i64>, damaged: &mut Share) -> 
         *damaged = unreadable.keys().filter_map(with_log).collect();
         (encoded, problems) = read(sound)?;
     }
-    problems.extend(catalog.problems);
-    let body = |(local_seq, bytes)| {
-        let block: BlockRef = blocks[&local_seq];
-        Some((spans.queries.store.log_id(block.log)?, block.seq, bytes))
-    };
-    Ok(SentSpans { bodies: encoded.into_iter().filter_map(body).collect(), problems })
-}
-
-fn sent_value<'a>(value: &Value<'a>) -> SentValue<'a> {
-    match *value {
-        Value::Int(number) => SentValue::Int(number),
-        Value::Float(number) => SentValue::Float(number),
-        _ => value.as_str().map_or(SentValue::Null, SentValue::Str),
+    let mut sent = SentSpans::default();
+    for (local_seq, body) in encoded {
+        let block = blocks[&local_seq];
+        if let Some(log) = spans.queries.store.log_id(block.log) {
+            sent.push(log, block.seq, body);
+        }
     }
+    sent.problems.extend(problems);
+    sent.problems.extend(catalog.problems);
+    Ok(sent)
 }

@@ -1,16 +1,16 @@
 //! Builds the service map from the summaries of a time range.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_backend::{CallStatistics, Missing, OperationStatistics, ServiceEdge, ServiceMap, ServiceStatistics};
 use vigil_index::QueryError;
 use vigil_model::Timestamp;
 use vigil_query::TimeRange;
 use vigil_traces::Kind;
-use vigil_traces::statistics::{Calls, STEP_MS, Subject, Summary, step_of};
+use vigil_traces::statistics::{Calls, ID_PLACEHOLDER, OTHER_NAMES, STEP_MS, Subject, Summary, step_of};
 
 use super::catalog::{Spans, times_of};
-use super::reader::Counted;
+use super::periods::Counted;
 
 impl Spans<'_> {
     /// `missing` has the members whose latest spans have not arrived.
@@ -31,10 +31,25 @@ impl Spans<'_> {
             to: times.to.to_string(),
             complete: missing.iter().all(|missing| missing.is_accepted_loss()) && warnings.is_empty(),
             missing,
-            warnings,
+            warnings: warnings.into_iter().chain(merged_names(&total)).collect(),
             ..lists(&total, ((steps.end - steps.start) * STEP_MS) as f64 / 1e3)
         })
     }
+}
+
+/// Returns a warning for each service that has more names than are told apart. All of its calls are still counted.
+fn merged_names(total: &Summary) -> BTreeSet<String> {
+    let outcome = format!("so further ones are merged under {ID_PLACEHOLDER} or {OTHER_NAMES}");
+    let warning = |subject: &Subject| match subject {
+        Subject::Operation { service, .. } => {
+            Some(format!("the service {service} has too many span names, {outcome}; move the ids to attributes"))
+        }
+        Subject::Edge { client, .. } => {
+            Some(format!("the service {client} calls too many addresses, {outcome}; set peer.service"))
+        }
+        Subject::Service(_) => None,
+    };
+    total.iter().filter(|(_, calls)| calls.is_merged).filter_map(|(subject, _)| warning(subject)).collect()
 }
 
 #[derive(Default)]
@@ -71,6 +86,7 @@ fn lists(total: &Summary, seconds: f64) -> ServiceMap {
             service: service.to_owned(),
             name: name.to_owned(),
             kind: kind.name().to_owned(),
+            merged: calls.is_merged,
             statistics: statistics(&calls, seconds),
         }));
     }

@@ -9,7 +9,9 @@ mod catalog;
 mod copies;
 mod holders;
 mod map;
+mod periods;
 mod reader;
+mod sent_spans;
 mod series;
 
 use std::sync::Arc;

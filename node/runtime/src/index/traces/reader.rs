@@ -17,6 +17,7 @@ use vigil_traces::statistics::{
 use super::bodies::{self, Bodies};
 use super::cache::{Key, Shelf, SpanCache};
 use super::catalog::{Catalog, MinuteBodies, Spans};
+use super::periods::{Counted, Periods};
 use crate::index::remote::Share;
 
 const MINUTES_PER_HOUR: i64 = 60;
@@ -32,14 +33,6 @@ pub(super) struct Reader<'a> {
     /// The minutes that may still be needed, whether or not the cache has room for them, each with its memory.
     loaded: BTreeMap<i64, (Arc<Minute>, Reservation)>,
     pub(super) spans_read: usize,
-}
-
-/// In which step a span counts.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Counted {
-    AtStart,
-    /// A span arrives only after its end. Counted at its start, a slow one would lie before the range of an alert.
-    AtEnd,
 }
 
 fn memory_bytes(steps: &Steps) -> usize {
@@ -68,34 +61,25 @@ impl Spans<'_> {
         let minutes = first_start.div_euclid(STEPS_PER_MINUTE)..(steps.end - 1).div_euclid(STEPS_PER_MINUTE) + 1;
         let mut reader = Reader::new(self, self.catalog(&with_reach(&minutes))?);
         let mut memory = self.supervisor.reserve(0);
-        // The summaries of the steps in which spans that start later may still count.
-        let mut unfinished: BTreeMap<i64, Summary> = BTreeMap::new();
-        let mut add = |started: &Steps, until: i64| {
-            for (extent, summary) in started {
-                let step = if counted == Counted::AtEnd { extent.end } else { extent.start };
-                if steps.contains(&step) {
-                    unfinished.entry(step).or_default().merge(summary);
-                }
-            }
-            let later = unfinished.split_off(&until);
-            for (step, summary) in std::mem::replace(&mut unfinished, later) {
-                memory.grow(visit(step, &summary));
-            }
-        };
+        let mut visit = |step, summary: &Summary| memory.grow(visit(step, summary));
+        let mut periods = Periods::new(steps.clone(), counted);
         let full_hour = |minute: &i64| minute - minute.rem_euclid(MINUTES_PER_HOUR);
         for minutes in reader.catalog.within(minutes).chunk_by(|a, b| full_hour(a) == full_hour(b)) {
             let first = full_hour(&minutes[0]);
             let hour = first..first + MINUTES_PER_HOUR;
             let end = hour.end * STEPS_PER_MINUTE;
             if first_start <= hour.start * STEPS_PER_MINUTE && end <= detailed_from {
-                add(&*reader.hour(hour)?, end);
+                periods.add(&*reader.hour(hour)?);
+                periods.join(first * STEPS_PER_MINUTE..end);
+                periods.finish_before(end, &mut visit);
                 continue;
             }
             for minute in minutes {
-                add(&*reader.steps(*minute)?, (minute + 1) * STEPS_PER_MINUTE);
+                periods.add(&*reader.steps(*minute)?);
+                periods.finish_before((minute + 1) * STEPS_PER_MINUTE, &mut visit);
             }
         }
-        add(&Steps::new(), steps.end);
+        periods.finish_before(steps.end, &mut visit);
         self.supervisor.check()?;
         tracing::debug!(minutes = reader.catalog.minutes.len(), spans_read = reader.spans_read, "summarised spans");
         Ok((reader.catalog.problems.into_iter().take(PROBLEMS_NAMED_MAX).collect(), reader.catalog.missing))

@@ -9,7 +9,7 @@ use vigil_query::{Filter, TimeRange};
 use vigil_traces::statistics::step_of;
 
 use super::catalog::{Spans, times_of};
-use super::reader::Counted;
+use super::periods::Counted;
 use super::stored_spans;
 use crate::index::remote::Elsewhere;
 
