@@ -39,7 +39,15 @@ fn grafana_gets_no_empty_list_while_a_member_is_missing() {
         site.client().get_with(path, &[], &[("user-agent", "Grafana/12.0.0")]).expect("reachable")
     };
     let lists = ["/loki/api/v1/labels", "/loki/api/v1/label/job/values", "/loki/api/v1/series"];
-    let searches = ["/api/search", "/api/v2/search/tag/name/values", "/jaeger/api/traces?service=shop"];
+    let searches = [
+        "/api/search",
+        "/api/v2/search/tag/name/values",
+        "/jaeger/api/traces?service=shop",
+        "/jaeger/api/services/shop/operations",
+        "/jaeger/api/dependencies",
+        "/api/v2/traces/1",
+        "/api/metrics/query?q=%7B%7D%7Cmax_over_time(duration)",
+    ];
     for path in lists.iter().chain(&searches) {
         cluster.sites[0].wait_equal(200, |site| as_grafana(site, path).status);
     }
@@ -49,6 +57,8 @@ fn grafana_gets_no_empty_list_while_a_member_is_missing() {
         site.wait_for(path, |site| as_grafana(site, path), |it| it.status == 422 && it.text.contains("site-b"));
         assert_eq!(site.client().get(path, &[]).expect("reachable").status, 200, "{path}");
     }
+    let chart = as_grafana(site, "/api/metrics/query_range?q=%7B%7D%7Crate()").json();
+    assert!(chart["series"][1]["labels"].to_string().contains("site-b"), "{chart}");
     site.client().ingest(r#"{"job":"j"}"#);
     for path in lists {
         assert_eq!(as_grafana(site, path).json()["warnings"][0], "events of these nodes may be missing: site-b");

@@ -12,6 +12,9 @@ use vigil_backend::{Missing, QueryAnswer};
 use crate::http::failure::Failure;
 use crate::routes::query::incomplete;
 
+/// The attribute or label that carries the warnings where a client shows nothing but data.
+pub(crate) const WARNING_ATTRIBUTE: &str = "vigil.warning";
+
 /// Collects the warnings of all queries that a request runs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Gaps {
@@ -39,9 +42,14 @@ impl Gaps {
         self.lacks_events.fetch_or(missing.iter().any(|it| !it.is_accepted_loss()), Ordering::Relaxed);
     }
 
+    /// Whether events may be missing, and the client is Grafana, which ignores the headers that say so.
+    pub(crate) fn must_warn_grafana(&self) -> bool {
+        self.is_for_grafana && self.lacks_events.load(Ordering::Relaxed)
+    }
+
     /// Grafana shows no warning beside an empty list, but it shows an error, and that withholds nothing.
     pub(crate) fn refuse_doubtful_empty<T>(&self, found: &[T]) -> Result<(), Failure> {
-        if found.is_empty() && self.is_for_grafana && self.lacks_events.load(Ordering::Relaxed) {
+        if found.is_empty() && self.must_warn_grafana() {
             let reason = format!("nothing was found, but {}", self.warnings().join("; "));
             return Err(incomplete(&reason, "see `vigil peers`, or ask a member that has these events"));
         }

@@ -2,7 +2,6 @@
 
 use axum::extract::Request;
 
-use crate::compat::tempo;
 use crate::middleware::slashes::with_path;
 
 /// Exact aliases and their targets.
@@ -18,16 +17,27 @@ const PATHS: [(&str, &str); 8] = [
 ];
 /// Prefixes that may precede any Elasticsearch path.
 const ELASTIC_PREFIXES: [&str; 2] = ["/elastic", "/insert/elasticsearch"];
+/// What precedes and follows a name that may contain slashes.
+const AROUND_NAMES: [(&str, &str); 3] =
+    [("/api/search/tag/", "/values"), ("/api/v2/search/tag/", "/values"), ("/jaeger/api/services/", "/operations")];
 
 /// Rewrites the request's path if it is an alias. Runs before authorization.
 pub(crate) fn resolve(mut request: Request) -> Request {
     let path = request.uri().path();
-    let escaped = tempo::with_escaped_tag(path);
+    let escaped = with_escaped_name(path);
     let target = target(path).or(escaped.as_deref()).and_then(|path| with_path(request.uri(), path));
     if let Some(uri) = target {
         *request.uri_mut() = uri;
     }
     request
+}
+
+/// Grafana leaves the slashes in a name such as `app.kubernetes.io/name` unescaped. Returns the path that it means.
+fn with_escaped_name(path: &str) -> Option<String> {
+    AROUND_NAMES.into_iter().find_map(|(start, end)| {
+        let name = path.strip_prefix(start)?.strip_suffix(end)?;
+        Some(format!("{start}{}{end}", name.replace('/', "%2F")))
+    })
 }
 
 fn target(path: &str) -> Option<&str> {

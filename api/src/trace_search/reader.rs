@@ -59,6 +59,7 @@ impl SpanReader {
         let loaded = self.deadline.limit(load_trace(&self.app, &self.permission, id, false)).await??;
         self.gaps.note_missing(&loaded.missing);
         self.gaps.warn(loaded.partial_reason.clone());
+        self.gaps.refuse_doubtful_empty(loaded.trace.spans())?;
         Ok(loaded)
     }
 

@@ -1,6 +1,6 @@
 //! The syntax tree of TraceQL.
 
-use vigil_query::{Pattern, TimeRange};
+use vigil_query::{BadPattern, Pattern, TimeRange};
 
 use crate::{Attribute, Value};
 
@@ -179,6 +179,13 @@ impl Expression {
         Expression::Or(readings.into_iter().flatten().map(equals).collect())
     }
 
+    /// Tests whether an attribute is a text that contains this one, in any case.
+    pub fn contains(attribute: Attribute, text: &str) -> Result<Expression, BadPattern> {
+        let escaped: String = text.escape_unicode().collect();
+        let pattern = Pattern::whole(&format!("(?is).*{escaped}.*"))?;
+        Ok(Expression::Matches { value: Box::new(Expression::Attribute(attribute)), pattern, is_negated: false })
+    }
+
     pub(crate) fn operands(&self) -> Vec<&Expression> {
         match self {
             Expression::Literal(_) | Expression::Attribute(_) => Vec::new(),
@@ -198,6 +205,13 @@ impl Expression {
             pending.extend(expression.operands());
         }
         attributes
+    }
+}
+
+impl MetricsQuery {
+    /// Whether each series stands alone. Those of a histogram or a comparison are parts of one picture.
+    pub fn is_drawn_as_lines(&self) -> bool {
+        !self.measurements.iter().any(|it| matches!(it.function, Function::Histogram | Function::Compare(_)))
     }
 }
 

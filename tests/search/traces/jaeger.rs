@@ -3,7 +3,7 @@
 use expect_test::expect;
 use serde_json::json;
 
-use super::{get, numbers, shop};
+use super::{get, numbers, send, shop, span};
 
 #[test]
 fn one_span_must_meet_all_conditions_of_a_search() {
@@ -45,4 +45,14 @@ fn responses_have_jaegers_shapes() {
     expect![[r#"{"duration":500000,"logs":[{"fields":[{"key":"event","type":"string","value":"retry"},{"key":"cause","type":"string","value":"timeout"}],"timestamp":1700000002500000}],"operationName":"charge","processID":"p1","references":[{"refType":"CHILD_OF","spanID":"0000000000000001","traceID":"00000000000000000000000000000002"}],"spanID":"0000000000000002","startTime":1700000002000000,"tags":[{"key":"code","type":"int64","value":503},{"key":"span.kind","type":"string","value":"server"},{"key":"otel.status_code","type":"string","value":"ERROR"},{"key":"otel.status_description","type":"string","value":"declined"},{"key":"error","type":"bool","value":true}],"traceID":"00000000000000000000000000000002","warnings":[]}"#]].assert_eq(&ask("traces/2")["data"][0]["spans"][0].to_string());
     let edges = json!([{"parent": "web", "child": "pay", "callCount": 3}]);
     cluster.sites[0].wait("the edge", |_| ask("dependencies?endTs=1700000100000")["data"] == edges);
+}
+
+#[test]
+fn the_name_of_a_service_may_have_slashes() {
+    let cluster = shop();
+    let client = cluster.sites[0].client();
+    send(&client, "shop/web", &[span(4, 1, "browse")]);
+    for name in ["shop/web", "shop%2Fweb"] {
+        assert_eq!(get(&client, &format!("/jaeger/api/services/{name}/operations"), &[])["data"], json!(["browse"]));
+    }
 }

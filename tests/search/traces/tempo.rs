@@ -69,3 +69,14 @@ fn the_link_from_a_span_finds_its_log_lines() {
     let entries = streams.as_array().into_iter().flatten().filter_map(|stream| stream["values"].as_array());
     assert_eq!(entries.flatten().count(), 2);
 }
+
+#[test]
+fn tags_match_parts_of_texts_and_whole_numbers() {
+    let cluster = shop();
+    let client = cluster.sites[0].client();
+    let cases: [(&str, &[u64]); 5] =
+        [("name=HARG", &[3, 2, 1]), ("name=c.arge", &[]), ("code=20", &[1]), ("code=50", &[]), ("status=error", &[2])];
+    for (tags, traces) in cases {
+        assert_eq!(numbers(&get(&client, "/api/search", &[("tags", tags)])["traces"], "traceID"), traces, "{tags}");
+    }
+}

@@ -157,5 +157,7 @@ async fn dependencies(mut call: Call) -> Result<Envelope<Value>, Failure> {
     calls.retain(|ends, _| service.as_ref().is_none_or(|service| ends.contains(service)));
     let links =
         calls.iter().map(|([parent, child], count)| json!({ "parent": parent, "child": child, "callCount": count }));
-    Ok(links.collect::<Vec<_>>().into())
+    let links: Vec<Value> = links.collect();
+    reader.gaps.refuse_doubtful_empty(&links)?;
+    Ok(links.into())
 }

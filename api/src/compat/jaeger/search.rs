@@ -85,7 +85,9 @@ impl Call {
     }
 
     async fn list(&self, attribute: Attribute, conditions: Vec<Expression>) -> Result<Vec<String>, Failure> {
-        self.reader.texts(&attribute, &Pipeline::of(conditions), TimeRange::ALL, ANSWER_ROWS_MAX).await
+        let texts = self.reader.texts(&attribute, &Pipeline::of(conditions), TimeRange::ALL, ANSWER_ROWS_MAX).await?;
+        self.reader.gaps.refuse_doubtful_empty(&texts)?;
+        Ok(texts)
     }
 }
 

@@ -4,11 +4,12 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use vigil_backend::{FailureKind, run_blocking};
 use vigil_traceql::Summary;
-use vigil_traces::Trace;
+use vigil_traces::{AttributeValue, Trace};
 
 use super::search::Search;
 use super::{Call, handler, jaeger_error};
 use crate::auth::need::Need;
+use crate::compat::gaps::WARNING_ATTRIBUTE;
 use crate::compat::otlp_messages::TracesData;
 use crate::http::failure::{Failure, refusal};
 use crate::http::routes::Routes;
@@ -79,12 +80,26 @@ async fn operations(mut call: Call) -> Result<Value, Failure> {
 
 async fn trace(call: Call) -> Result<Spans, Failure> {
     let loaded = call.reader.existing_trace(&call.subject).await?;
-    Ok(run_blocking(move || Spans { result: TracesData::new(loaded.trace.spans()) }).await?)
+    let warnings = call.reader.gaps.warnings();
+    Ok(run_blocking(move || with_warnings(&loaded.trace, &warnings)).await?)
+}
+
+/// OTLP has no place for warnings but the attributes of a span.
+fn with_warnings(trace: &Trace, warnings: &[String]) -> Spans {
+    let mut spans = trace.spans().iter();
+    let mut first = spans.next().cloned();
+    if let Some(first) = &mut first
+        && !warnings.is_empty()
+    {
+        first.attributes.insert(WARNING_ATTRIBUTE.to_owned(), AttributeValue::Str(warnings.join("; ")));
+    }
+    Spans { result: TracesData::new(first.iter().chain(spans)) }
 }
 
 async fn traces(mut call: Call) -> Result<Spans, Failure> {
     let search = Search::read(&mut call.params)?;
     let traces = call.reader.whole_traces(&search.pipeline, search.time, search.limit).await?;
+    call.reader.gaps.refuse_doubtful_empty(&traces)?;
     if traces.is_empty() {
         let message = [vec!["No traces found".to_owned()], call.reader.gaps.warnings()].concat().join("; ");
         // Jaeger's clients expect this status for an empty result.

@@ -6,6 +6,7 @@ use vigil_traceql::{Intervals, MetricsQuery, Query, Series, Value};
 
 use super::{Call, Progress, as_status, handler, message_response, range_parameters};
 use crate::auth::need::Need;
+use crate::compat::gaps::WARNING_ATTRIBUTE;
 use crate::compat::loki::time;
 use crate::compat::otlp_messages::{KeyValue, as_text};
 use crate::http::failure::Failure;
@@ -111,8 +112,15 @@ pub(super) async fn range(mut call: Call) -> Result<RangeResponse, Failure> {
     let range = ordered(time::range(&mut call.params, call.reader.now)?)?;
     let intervals = Intervals::aligned(range, time::step(&mut call.params, &range)?)?;
     let exemplars = call.params.read("exemplars")?.unwrap_or(EXEMPLARS_DEFAULT);
+    let is_drawn_as_lines = query.is_drawn_as_lines();
     let mut all = call.reader.series(query, intervals).await?;
+    call.reader.gaps.refuse_doubtful_empty(&all)?;
     thin_exemplars(&mut all, exemplars);
+    // Grafana ignores the status of series, but its legend shows the label of one that has no samples.
+    if call.reader.gaps.must_warn_grafana() && is_drawn_as_lines {
+        let labels = vec![(WARNING_ATTRIBUTE.to_owned(), Value::from(call.warning()))];
+        all.push(Series { labels, ..Series::default() });
+    }
     let series = all.into_iter().map(|series| range_series(series, intervals)).collect();
     Ok(RangeResponse { series, metrics: call.progress(), is_partial: call.is_partial(), message: call.warning() })
 }
@@ -121,6 +129,7 @@ pub(super) async fn instant(mut call: Call) -> Result<InstantResponse, Failure> 
     let query = metrics_query(&mut call)?;
     let range = ordered(time::range(&mut call.params, call.reader.now)?)?;
     let all = call.reader.series(query, Intervals::whole(range)).await?;
+    call.reader.gaps.refuse_doubtful_empty(&all)?;
     let instant = |series: &Series| InstantSeries {
         labels: KeyValue::list(&series.labels),
         value: series.values.first().copied().flatten().unwrap_or_default(),

@@ -84,14 +84,6 @@ pub(crate) fn is_search(route: &str) -> bool {
     starts.iter().any(|start| route.starts_with(start))
 }
 
-/// Grafana leaves the slashes in a tag such as `app.kubernetes.io/name` unescaped. Returns the path that it means.
-pub(crate) fn with_escaped_tag(path: &str) -> Option<String> {
-    ["/api/search/tag/", "/api/v2/search/tag/"].into_iter().find_map(|start| {
-        let tag = path.strip_prefix(start)?.strip_suffix("/values")?;
-        Some(format!("{start}{}/values", tag.replace('/', "%2F")))
-    })
-}
-
 /// Makes a handler of a function that answers a call.
 fn handler<M, F>(answer: fn(Call) -> F) -> Erased
 where

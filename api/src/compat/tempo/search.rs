@@ -10,6 +10,7 @@ use vigil_traceql::{Comparison, Expression, Intrinsic, ListedSet, ListedSpan, Su
 use super::tags::attribute_named;
 use super::{Call, Progress, handler, message_response, range_parameters};
 use crate::auth::need::Need;
+use crate::compat::gaps::WARNING_ATTRIBUTE;
 use crate::compat::otlp_messages::{KeyValue, as_text, unix_nanos};
 use crate::http::failure::Failure;
 use crate::http::routes::Routes;
@@ -18,8 +19,6 @@ use crate::trace_search::{LISTED_SPANS_DEFAULT, TRACES_DEFAULT, parse_search, re
 
 /// Grafana recognizes this text.
 const NO_ROOT: &str = "<root span not yet received>";
-/// The attribute of span sets that says what a result may lack. Grafana makes a column of it.
-const WARNING: &str = "vigil.warning";
 
 pub(super) fn routes(api: &mut Routes) {
     api.get("/api/search", Need::Read, handler(search), |op| {
@@ -27,7 +26,7 @@ pub(super) fn routes(api: &mut Routes) {
         op.with(traceql_parameter).with(range_parameters);
         op.query("limit").about("Maximum number of traces, up to 10,000; defaults to 20");
         op.query("spss").about("Spans to list for each set; defaults to 3, and 0 lists all");
-        op.query("tags").about("Attributes of one span, as logfmt");
+        op.query("tags").about("Attributes of one span, as logfmt; a text matches by any part, in any case");
         op.query("minDuration").about("Least duration of the trace");
         op.query("maxDuration").about("Greatest duration of the trace");
         op.with(message_response);
@@ -121,7 +120,8 @@ pub(super) async fn search(mut call: Call) -> Result<SearchResponse, Failure> {
     let mut found = call.reader.search(&pipeline, time, limit, spans_per_set).await?;
     call.reader.gaps.refuse_doubtful_empty(&found.traces)?;
     if call.is_partial() {
-        let warning = (WARNING.to_owned(), Value::from(call.warning()));
+        // Grafana makes a column of it.
+        let warning = (WARNING_ATTRIBUTE.to_owned(), Value::from(call.warning()));
         for set in found.traces.iter_mut().flat_map(|trace| &mut trace.sets) {
             set.attributes.push(warning.clone());
         }
@@ -142,10 +142,17 @@ fn tag_conditions(text: &str) -> Result<Expression, Failure> {
             let (word, after_word) = after_name.split_once(' ').unwrap_or((after_name, ""));
             (word.into(), after_word)
         };
-        conditions.push(Expression::reads_as(attribute_named(name), &value));
+        conditions.push(has_tag(name, &value)?);
         rest = after_value.trim_start();
     }
     Ok(Expression::And(conditions))
+}
+
+/// As in Tempo, a text matches by any part. Numbers and keywords must be equal.
+fn has_tag(name: &str, value: &str) -> Result<Expression, Failure> {
+    let attribute = attribute_named(name);
+    let contains = Expression::contains(attribute.clone(), value).map_err(|error| Failure::parameter("tags", error))?;
+    Ok(Expression::Or(vec![contains, Expression::reads_as(attribute, value)]))
 }
 
 fn found_trace(summary: Summary) -> FoundTrace {
