@@ -59,6 +59,12 @@ pub(crate) const TRACE_BYTES_MAX: usize = 512 * 1024 * 1024;
 pub(crate) const TRACE_BATCH_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// How far before its time range a search first looks for the root of a trace, and before that for spans of slow clocks.
 pub(crate) const TRACE_SEARCH_MARGIN: std::time::Duration = std::time::Duration::from_secs(3_600);
+/// Traces that a search looks up at any age. Each makes it read 0.01 % of the store in vain.
+pub(crate) const TRACES_LOOKED_UP_MAX: usize = 2_048;
+/// How far beyond its time range a ranking adds up the spans of a trace.
+pub(crate) const TRACE_RANKING_MARGIN_MS: i64 = 5 * 60_000;
+/// Spans that a ranking has the engine group at once, on average.
+pub(crate) const TRACE_RANKING_SLICE_SPANS: u64 = 100_000;
 /// Fields by which a histogram is split.
 pub const HISTOGRAM_FIELDS_MAX: usize = 16;
 /// Buckets of one series of a histogram that has a bucket for each step of its range.

@@ -76,6 +76,13 @@ test.describe('with two traces', () => {
     await expect(details(page)).toContainText('the bank said no');
   });
 
+  test('the node ranks the traces, and describes their durations', async ({ page }) => {
+    await page.goto(`${node.url}/traces`);
+    await expect(page.getByRole('region', { name: 'Durations' })).toContainText('slowest 800 ms');
+    await page.getByLabel('Order').selectOption('Slowest first');
+    await expect(found(page)).toHaveText(['shop: POST /checkout', 'shop: GET /']);
+  });
+
   test('a pasted ID opens its trace', async ({ page, context }) => {
     await context.grantPermissions(['clipboard-read', 'clipboard-write']);
     await page.goto(`${node.url}/traces`);

@@ -213,7 +213,7 @@ pub use tail_mark::{PendingMark, TailEntry, TailMark};
 pub use tasks::{run_blocking, run_detached};
 pub use time::{InvalidTime, read_time};
 pub use tokens::{TokenBackend, TokenOrder, TokenRequest, TokenState, TokenStatus, scope_warning};
-pub use trace_search::{FoundService, FoundSpan, FoundTrace, TraceSearchResponse};
+pub use trace_search::{DurationBucket, FoundService, FoundSpan, FoundTrace, TraceDurations, TraceSearchResponse};
 pub use traces::{
     CallStatistics, OperationStatistics, ServiceEdge, ServiceMap, ServiceStatistics, SpanAttributes, SpanEvent,
     SpanLink, SpanScope, TraceBackend, TraceResponse, TraceSpan, TraceStatus,

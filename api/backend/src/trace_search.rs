@@ -5,15 +5,37 @@ use serde::{Deserialize, Serialize};
 
 use crate::SpanAttributes;
 
-/// The most recent traces that match a TraceQL query, newest first.
+/// The first traces that match a TraceQL query, in the order of `sort`.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct TraceSearchResponse {
     pub traces: Vec<FoundTrace>,
-    /// The limit ended the search, so older traces may match too.
+    /// The limit ended the search, so further traces may match too.
     pub more: bool,
     /// False if spans may be missing; `warnings` says why.
     pub complete: bool,
     pub warnings: Vec<String>,
+    /// Absent without matches, and if the newest were asked for, because that search reads no further than its limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub durations: Option<TraceDurations>,
+}
+
+/// How long all matching traces of the time range took.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct TraceDurations {
+    pub traces: usize,
+    pub p50_ns: u64,
+    pub p95_ns: u64,
+    pub p99_ns: u64,
+    pub max_ns: u64,
+    /// From that of the fastest trace to that of the slowest, without gaps.
+    pub buckets: Vec<DurationBucket>,
+}
+
+/// The traces that took longer than those of the previous bucket, and at most `max_ns`.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DurationBucket {
+    pub max_ns: u64,
+    pub traces: usize,
 }
 
 /// A trace in the result of a search.

@@ -16,7 +16,7 @@ use crate::http::routes::Routes;
 use crate::routes::query::{fault, time_range};
 use crate::schemas::common::traceql_parameter;
 use crate::schemas::{Operation, json_text};
-use crate::trace_search::{LISTED_SPANS_DEFAULT, SpanReader, TRACES_DEFAULT, parse_search, read_limit};
+use crate::trace_search::{LISTED_SPANS_DEFAULT, Rank, SpanReader, TRACES_DEFAULT, parse_search, read_limit};
 
 /// The attributes of spans, as TraceQL writes them.
 #[derive(Serialize, JsonSchema)]
@@ -36,10 +36,14 @@ struct TraceValues {
 
 pub(super) fn routes(api: &mut Routes) {
     api.get("/v1/traces/search", Need::Read, search, |op| {
-        op.id("searchTraces").summary("Find the most recent traces that match a TraceQL query");
+        op.id("searchTraces").summary("Find the newest or slowest traces that match a TraceQL query");
         op.with(traceql_parameter).with(from_parameter);
         op.query("to").about("End of the time range, exclusive");
         op.query("limit").about("Maximum number of traces, up to 10,000; defaults to 20");
+        op.query("sort")
+            .one_of(&["newest", "duration", "errors", "spans"])
+            .default("newest")
+            .about("Which traces of the whole range come first");
         op.query("spans").about("Matching spans to list for each trace; defaults to 3");
         op.response(200)
             .json::<TraceSearchResponse>()
@@ -81,13 +85,34 @@ async fn search(reader: SpanReader, uri: Uri) -> Result<Response, Failure> {
     let time = time_range(&mut params, reader.now)?;
     let limit = read_limit(&mut params, "limit", TRACES_DEFAULT)?;
     let spans = params.read("spans")?.unwrap_or(LISTED_SPANS_DEFAULT);
-    params.finish(&["q", "from", "to", "limit", "spans", "timeout"])?;
+    let rank = read_rank(&mut params)?;
+    params.finish(&["q", "from", "to", "limit", "sort", "spans", "timeout"])?;
 
-    let found = reader.search(&pipeline, time, limit, spans).await?;
+    let found = match rank {
+        None => reader.search(&pipeline, time, limit, spans).await?,
+        Some(rank) => reader.ranking(&pipeline, time, rank, limit, spans).await?,
+    };
     let traces = found.traces.into_iter().map(found_trace).collect();
     let warnings = reader.gaps.warnings();
-    let response = TraceSearchResponse { traces, more: found.more, complete: warnings.is_empty(), warnings };
+    let response = TraceSearchResponse {
+        traces,
+        more: found.more,
+        complete: warnings.is_empty(),
+        warnings,
+        durations: found.durations,
+    };
     reader.app.held(reply::json(StatusCode::OK, &response))
+}
+
+/// Returns `None` for the newest traces.
+fn read_rank(params: &mut Params) -> Result<Option<Rank>, Failure> {
+    match params.read::<String>("sort")?.as_deref() {
+        None | Some("newest") => Ok(None),
+        Some("duration") => Ok(Some(Rank::Duration)),
+        Some("errors") => Ok(Some(Rank::Errors)),
+        Some("spans") => Ok(Some(Rank::Spans)),
+        Some(_) => Err(Failure::parameter("sort", "must be newest, duration, errors or spans")),
+    }
 }
 
 async fn attributes(reader: SpanReader, uri: Uri) -> Result<Response, Failure> {

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use vigil_backend::run_blocking;
+use vigil_backend::{TraceDurations, run_blocking};
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_index::{OwnedValue, Reservation, Row};
 use vigil_model::Timestamp;
@@ -15,16 +15,14 @@ use vigil_traces::{Span, Trace, TraceId, fields};
 use super::SpanReader;
 use super::reader::projection;
 use crate::http::failure::Failure;
-use crate::limits::{TRACE_BATCH_BYTES_MAX, TRACE_SEARCH_MARGIN};
+use crate::limits::{TRACE_BATCH_BYTES_MAX, TRACE_SEARCH_MARGIN, TRACES_LOOKED_UP_MAX};
 use crate::routes::query::Pager;
 use crate::routes::traces::span_of;
 
 /// The factor by which a batch grows or shrinks.
 const BATCH_FACTOR: usize = 4;
-/// Traces in the first batch, before their size is known.
-const FIRST_BATCH_LEN: usize = 256;
-/// The index finds this many ids at any age. For hundreds, it would admit most of the store.
-const SELECTIVE_IDS_MAX: usize = 32;
+/// The index finds this many ids at any age. For more, the engine reads all spans of the time range.
+const SELECTIVE_IDS_MAX: usize = 256;
 
 /// A trace in which a matching span starts within the range.
 pub(super) struct Match {
@@ -33,11 +31,13 @@ pub(super) struct Match {
     bytes: usize,
 }
 
-/// The result of a search, newest first.
+/// The result of a search.
 pub(crate) struct Found<T> {
     pub(crate) traces: Vec<T>,
     /// Whether the limit ended the search.
     pub(crate) more: bool,
+    /// Those of all matches, if the search has seen them.
+    pub(crate) durations: Option<TraceDurations>,
 }
 
 impl SpanReader {
@@ -49,13 +49,25 @@ impl SpanReader {
         limit: usize,
         spans_per_set: usize,
     ) -> Result<Found<Summary>, Failure> {
+        self.summaries(pipeline, pipeline.plan(), time, limit, spans_per_set).await
+    }
+
+    /// Like [`Self::search`], among the candidates of a plan.
+    pub(super) async fn summaries(
+        &self,
+        pipeline: &Pipeline,
+        plan: Plan,
+        time: TimeRange,
+        limit: usize,
+        spans_per_set: usize,
+    ) -> Result<Found<Summary>, Failure> {
         let attributes = pipeline.attributes();
         let summarize = |found: Match| {
             let summary = Summary::new(&found.tree, found.sets, &attributes, spans_per_set);
             self.hold(summary.size())?;
             Ok(summary)
         };
-        Matches::new(self, pipeline, pipeline.plan(), time)?.first(limit, summarize).await
+        Matches::new(self, pipeline, plan, time)?.first(limit, summarize).await
     }
 
     /// Returns the most recent matching traces with all their spans and fields.
@@ -103,7 +115,7 @@ impl<'a> Matches<'a> {
             time,
             seen: BTreeSet::new(),
             waiting: VecDeque::new(),
-            batch_len: FIRST_BATCH_LEN,
+            batch_len: SELECTIVE_IDS_MAX,
             batch_memory: reader.supervisor.reserve(0),
         })
     }
@@ -121,9 +133,9 @@ impl<'a> Matches<'a> {
             }
         }
         more |= !self.waiting.is_empty() || !self.candidates.is_done();
-        tracing::debug!(examined = self.seen.len() - self.waiting.len(), found = kept.len(), "searched traces");
+        tracing::debug!(examined = self.examined(), found = kept.len(), "searched traces");
         kept.sort_by_key(|(start, _)| Reverse(*start));
-        Ok(Found { traces: kept.into_iter().map(|(_, trace)| trace).collect(), more })
+        Ok(Found { traces: kept.into_iter().map(|(_, trace)| trace).collect(), more, durations: None })
     }
 
     /// Returns the next matches, of which there may be none, or `None` after the last candidate.
@@ -140,12 +152,17 @@ impl<'a> Matches<'a> {
         self.waiting.drain(..ids.len());
         // Aim at half of the limit, so that few batches have to be repeated.
         let fitting = ids.len() * (TRACE_BATCH_BYTES_MAX / 2) / self.batch_memory.bytes().max(1);
-        self.batch_len = fitting.min(ids.len() * BATCH_FACTOR).clamp(1, ANSWER_ROWS_MAX);
+        let most = if self.examined() < TRACES_LOOKED_UP_MAX { SELECTIVE_IDS_MAX } else { ANSWER_ROWS_MAX };
+        self.batch_len = fitting.min(ids.len() * BATCH_FACTOR).clamp(1, most);
 
         let pipeline = Arc::clone(&self.pipeline);
         let time = self.time;
         let evaluate = move || ids.iter().filter_map(|id| matched(&pipeline, time, &batch.remove(id)?)).collect();
         Ok(Some(run_blocking(evaluate).await?))
+    }
+
+    fn examined(&self) -> usize {
+        self.seen.len() - self.waiting.len()
     }
 
     async fn find_candidates(&mut self) -> Result<(), Failure> {
@@ -185,7 +202,7 @@ impl<'a> Matches<'a> {
     }
 
     /// Groups traces by the times at which they can have spans. A trace may go on at any time, but it begins with its
-    /// root, so the store's past is searched only for those without a recent root.
+    /// root, so in a batch that is too large for the index, the store's past is read only for those without a recent root.
     async fn by_extent(&self, ids: &[TraceId]) -> Result<Vec<(TimeRange, Vec<TraceId>)>, Failure> {
         if ids.len() <= SELECTIVE_IDS_MAX || self.time.from == Timestamp::MIN {
             return Ok(vec![(TimeRange::ALL, ids.to_vec())]);
@@ -224,11 +241,11 @@ fn size_as_spans(rows: &[Row]) -> usize {
     rows.iter().map(|row| size_of::<Span>() + row.size()).sum()
 }
 
-fn trace_id(row: &Row) -> Option<TraceId> {
+pub(super) fn trace_id(row: &Row) -> Option<TraceId> {
     let OwnedValue::Str(id) = row.get(fields::TRACE_ID)? else { return None };
     id.parse().ok()
 }
 
-fn of_traces(ids: &[TraceId]) -> Filter {
+pub(super) fn of_traces(ids: &[TraceId]) -> Filter {
     Filter::field(fields::TRACE_ID, FieldTest::In(Set::Values(ids.iter().map(TraceId::to_string).collect())))
 }

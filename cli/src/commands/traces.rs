@@ -2,8 +2,9 @@
 
 use clap::Args;
 use serde_json::Value;
-use vigil_backend::{FoundTrace, TraceSearchResponse, latency};
+use vigil_backend::{FoundTrace, TraceDurations, TraceSearchResponse, latency};
 use vigil_client::{Exit, Failure, read_json};
+use vigil_model::units::count_text;
 use vigil_traceql::Query;
 
 use super::promql::{moment, seconds};
@@ -17,7 +18,7 @@ use crate::output::{Paint, print_json};
 /// Arguments of `vigil traces`.
 #[derive(Debug, Args)]
 #[command(
-    before_help = "Examples:\n  vigil traces\n  vigil traces '{ status = error && duration > 1s }' --from -1h\n  vigil traces '{} | rate() by (resource.service.name)'\n",
+    before_help = "Examples:\n  vigil traces\n  vigil traces '{ status = error && duration > 1s }' --from -1h\n  vigil traces --sort duration --from -1h\n  vigil traces '{} | rate() by (resource.service.name)'\n",
     help_template = template()
 )]
 pub(crate) struct TracesArgs {
@@ -30,7 +31,10 @@ pub(crate) struct TracesArgs {
     /// End of the time range
     #[arg(long, visible_alias = "until", allow_hyphen_values = true, value_name = "TIME")]
     to: Option<String>,
-    /// Maximum number of traces, newest first
+    /// List first the traces of the whole range that have the most of this, instead of the newest
+    #[arg(long, value_parser = ["duration", "errors", "spans"], value_name = "MEASURE")]
+    sort: Option<String>,
+    /// Maximum number of traces
     #[arg(short = 'n', long, default_value_t = 20, value_name = "TRACES")]
     limit: usize,
     /// List up to this many matching spans of each trace, with the attributes that the query names
@@ -52,13 +56,15 @@ pub(crate) fn run(context: &Context, args: TracesArgs) -> Result<Exit, Failure> 
 /// Prints the matching traces, and returns the warnings.
 fn search(context: &Context, args: TracesArgs) -> Result<Vec<String>, Failure> {
     let style = &context.style;
-    let parameters = [
+    let mut parameters = vec![
         ("q", args.query),
         ("from", args.from.unwrap_or_default()),
         ("to", args.to.unwrap_or_default()),
         ("limit", args.limit.to_string()),
         ("spans", args.spans.map(|spans| spans.to_string()).unwrap_or_default()),
     ];
+    // Nodes of earlier releases refuse this parameter, even if it is empty.
+    parameters.extend(args.sort.map(|sort| ("sort", sort)));
     let bytes = context.client()?.fetch("/v1/traces/search", &parameters)?;
     let found: TraceSearchResponse = read_json(&bytes)?;
     if style.json {
@@ -69,11 +75,19 @@ fn search(context: &Context, args: TracesArgs) -> Result<Vec<String>, Failure> {
         let table = if args.spans.is_some() { span_table(&found.traces) } else { trace_table(&found.traces) };
         // A shortened id would be useless.
         table.print(&style.uncut())?;
-        if found.more {
+        if let Some(durations) = &found.durations {
+            style.note(&describe(durations));
+        } else if found.more {
             style.note("older traces may match too; -n shows more");
         }
     }
     Ok(found.warnings)
+}
+
+fn describe(durations: &TraceDurations) -> String {
+    let count = count_text(durations.traces as u64);
+    let [p50, p95, p99, max] = [durations.p50_ns, durations.p95_ns, durations.p99_ns, durations.max_ns].map(latency);
+    format!("matching traces: {count}, p50: {p50}, p95: {p95}, p99: {p99}, slowest: {max}")
 }
 
 fn trace_table(traces: &[FoundTrace]) -> Table {

@@ -1,6 +1,8 @@
 //! Tests the search of traces, through Vigil's own routes and those of Tempo and Jaeger.
 
 mod jaeger;
+mod ranking;
+mod service_map;
 mod tempo;
 mod traceql;
 

@@ -66,6 +66,21 @@ fn relatives_count_however_far_they_are_from_the_range() {
 }
 
 #[test]
+fn a_span_counts_that_starts_long_before_its_root() {
+    let cluster = Cluster::start(1);
+    let client = cluster.sites[0].client();
+    let early = |trace| {
+        let mut early = span(trace, 2, "slow clock");
+        early["startTimeUnixNano"] = json!("1000");
+        early
+    };
+    let spans: Vec<Value> = (1..=600).flat_map(|trace| [span(trace, 1, "checkout"), early(trace)]).collect();
+    send(&client, "web", &spans);
+    let found = get(&client, SEARCH, &[("q", "{} < {}"), ("from", &EPOCH.to_string()), ("limit", "1000")]);
+    assert_eq!(numbers(&found["traces"], "trace_id").len(), 600);
+}
+
+#[test]
 fn spans_outside_of_a_scope_are_neither_shown_nor_relatives() {
     let cluster = shop();
     let site = &cluster.sites[0];
@@ -97,6 +112,7 @@ fn a_trace_from_two_sites_matches_on_both_and_a_missing_site_is_reported() {
         ("/api/search", "/traces/0/spanSets/0/attributes"),
         ("/api/v2/traces/1", "/message"),
         ("/jaeger/api/traces/1", "/data/0/warnings"),
+        ("/jaeger/api/v3/traces/1", "/result"),
     ] {
         cluster.sites[0].wait(path, |site| {
             get(&site.client(), path, &[]).pointer(pointer).is_some_and(|text| text.to_string().contains("site-b"))

@@ -2837,6 +2837,7 @@ export type OperationStatistics = {
   errors: number;
   kind: string;
   mean_ns: number;
+  merged: boolean;
   name: string;
   p50_ns: number;
   p95_ns: number;
@@ -4798,11 +4799,22 @@ export type TraceResponse = {
   warnings: string[];
 };
 
-/** The most recent traces that match a TraceQL query, newest first. */
+/** How long all matching traces of the time range took. */
+export type TraceDurations = {
+  buckets: { max_ns: number; traces: number }[];
+  max_ns: number;
+  p50_ns: number;
+  p95_ns: number;
+  p99_ns: number;
+  traces: number;
+};
+
+/** The first traces that match a TraceQL query, in the order of `sort`. */
 export type TraceSearchResponse = {
   /** False if spans may be missing; `warnings` says why. */
   complete: boolean;
-  /** The limit ended the search, so older traces may match too. */
+  durations?: TraceDurations | null;
+  /** The limit ended the search, so further traces may match too. */
   more: boolean;
   traces: FoundTrace[];
   warnings: string[];

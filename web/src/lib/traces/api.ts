@@ -12,6 +12,7 @@ import { spellingsOf } from './id';
 export type Trace = Api.TraceResponse;
 export type Span = Api.TraceSpan;
 export type FoundTrace = Api.FoundTrace;
+export type TraceDurations = Api.TraceDurations;
 export type ServiceMap = Api.ServiceMap;
 export type Edge = ServiceMap['edges'][number];
 /** Rate, errors and duration. */
@@ -31,9 +32,9 @@ export function titleOfTrace({ spans: [first] }: Trace): string {
   return titleOf({ root_service: first.service, root_name: first.name });
 }
 
-/** The newest matches in the period, or of all time. */
-export function searchTraces(q: string, period: Period | undefined, limit: number, signal: AbortSignal) {
-  const params = { q, ...periodParams(period), limit, spans: 1 };
+/** The first matches in the period, or of all time. Without `sort`, they are the newest, and `durations` is absent. */
+export function searchTraces(q: string, period: Period | undefined, limit: number, signal: AbortSignal, sort?: string) {
+  const params = { q, ...periodParams(period), limit, sort, spans: 1 };
   return api.get<Api.TraceSearchResponse>('/v1/traces/search', { params, signal });
 }
 

@@ -1,7 +1,7 @@
 // The rows of the tables below the service map, each with the searches for its traces.
 import type { Params } from '$lib/nav';
 import type { Requests, ServiceMap } from './api';
-import { toTraceql } from './filter';
+import { SERVICE, toTraceql } from './filter';
 
 export interface RequestRow extends Requests {
   /** The service, or the caller. */
@@ -25,7 +25,8 @@ export function operationRows(map: ServiceMap, chosen: string): RequestRow[] {
       ...row,
       subject: row.name,
       kind: row.kind === 'unspecified' ? undefined : row.kind,
-      search: (status) => ({ service: row.service, operation: row.name, status }),
+      // No span has the name under which several were merged.
+      search: (status) => ({ service: row.service, operation: row.merged ? undefined : row.name, status }),
     }));
 }
 
@@ -39,15 +40,17 @@ export function callRows(map: ServiceMap, chosen: string): RequestRow[] {
       service: row.client,
       subject: row.server,
       kind: row.connection_type.replace('_', ' '),
-      // A database has no spans to search for.
+      // A database or a bare address has no spans to search for.
       search: (status) =>
         senders.has(row.server) ? { q: callQuery(row.client, row.server, status) } : { service: row.client, status },
     }));
 }
 
-/** A call has failed if either side says so. */
+/** A call has failed if either side says so. One without an answer is found whichever server it was meant for. */
 function callQuery(client: string, server: string, status?: 'error'): string {
   const call = (clientStatus?: string, serverStatus?: string) =>
     `${toTraceql({ service: client, status: clientStatus })} > ${toTraceql({ service: server, status: serverStatus })}`;
-  return status ? `(${call(status, undefined)}) || (${call(undefined, status)})` : call();
+  const failedSender = `{ ${SERVICE} = ${JSON.stringify(client)} && status = error && (kind = client || kind = producer) }`;
+  const unanswered = `{ ${SERVICE} != ${JSON.stringify(client)} } !< ${failedSender}`;
+  return status ? `(${call(status, undefined)}) || (${call(undefined, status)}) || (${unanswered})` : call();
 }

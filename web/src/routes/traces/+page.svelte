@@ -8,6 +8,7 @@
   import Warnings from '$lib/metrics/Warnings.svelte';
   import { href, setParams } from '$lib/nav';
   import { searchTraces, type FoundTrace } from '$lib/traces/api';
+  import Durations from '$lib/traces/Durations.svelte';
   import { readFilter, toTraceql } from '$lib/traces/filter';
   import { traceHref } from '$lib/traces/id';
   import NoTraces from '$lib/traces/NoTraces.svelte';
@@ -17,11 +18,11 @@
   import { Card, Empty, ErrorMessage, Page } from '$lib/ui';
 
   const LIMITS = [100, 500, 2000];
-  const ORDERS: { value: string; label: string; rank: (trace: FoundTrace) => number }[] = [
-    { value: '', label: 'Newest first', rank: ({ start }) => Date.parse(start) },
-    { value: 'duration', label: 'Slowest first', rank: ({ duration_ns }) => duration_ns },
-    { value: 'errors', label: 'Most errors first', rank: ({ error_count }) => error_count },
-    { value: 'spans', label: 'Most spans first', rank: ({ span_count }) => span_count },
+  const ORDERS = [
+    { value: '', label: 'Newest first', heading: 'The newest' },
+    { value: 'duration', label: 'Slowest first', heading: 'The slowest' },
+    { value: 'errors', label: 'Most errors first', heading: 'The worst' },
+    { value: 'spans', label: 'Most spans first', heading: 'The largest' },
   ];
 
   const params = $derived(page.url.searchParams);
@@ -38,9 +39,16 @@
     () => query,
   );
   const result = resource(
-    async (signal) => view.context && delayRefresh(searchTraces(query, view.context, limit, signal)),
+    async (signal) =>
+      view.context && delayRefresh(searchTraces(query, view.context, limit, signal, order.value || undefined)),
   );
-  const traces = $derived(result.data?.traces.toSorted((a, b) => order.rank(b) - order.rank(a)) ?? []);
+  // The newest traces are found at once, and should not wait until the whole range has been read.
+  const overview = resource(async (signal) => {
+    if (order.value || !view.context) return undefined;
+    return delayRefresh(searchTraces(query, view.context, 1, signal, 'duration'));
+  });
+  const traces = $derived(result.data?.traces ?? []);
+  const durations = $derived(result.data?.durations ?? overview.data?.durations);
 
   /** Opens a trace at a matching span, unless all of them match. */
   function linkTo({ trace_id, spans, matched, span_count }: FoundTrace): string {
@@ -58,9 +66,10 @@
       {#if traces.length > 0}
         <div class="row bar">
           <p role="status" aria-busy={result.loading}>
-            <strong>{result.data.more ? 'The newest ' : ''}{plural(traces.length, 'trace')}</strong>
+            <strong>{result.data.more ? `${order.heading} ` : ''}{plural(traces.length, 'trace')}</strong>
             <span class="note">
-              {#if result.loading}Updating…{:else if result.data.more}Older ones may match too.{/if}
+              {#if result.loading || overview.loading}Updating…{:else if result.data.more && !durations}Older ones may
+                match too.{/if}
             </span>
           </p>
           <select
@@ -80,6 +89,10 @@
             {#each LIMITS as value (value)}<option {value}>Up to {formatNumber(value)}</option>{/each}
           </select>
         </div>
+        {#if overview.error}<p class="note failure">
+            The durations of the whole time range are unknown: {overview.error.message}
+          </p>
+        {:else if durations}<Durations {durations} />{/if}
         <Scatter {traces} {linkTo} />
         <TraceTable {traces} {linkTo} />
       {:else if /^\{\s*\}$/.test(query)}
@@ -108,6 +121,9 @@
   }
   .note {
     margin-inline-start: var(--s2);
+  }
+  .failure {
+    margin: var(--s3) var(--s4);
   }
   select {
     width: auto;

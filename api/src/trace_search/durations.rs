@@ -1,0 +1,33 @@
+//! Describes the distribution of the durations of traces.
+
+use vigil_backend::{DurationBucket, TraceDurations};
+
+/// The bounds of buckets are these multiples of the powers of ten, in nanoseconds.
+const BOUND_FACTORS: [u64; 6] = [1_000, 1_500, 2_000, 3_000, 5_000, 7_000];
+
+/// Returns `None` without durations.
+pub(super) fn distribution(mut durations_ns: Vec<u64>) -> Option<TraceDurations> {
+    durations_ns.sort_unstable();
+    let max_ns = *durations_ns.last()?;
+    let traces = durations_ns.len();
+    let percentile = |percent: usize| durations_ns[(traces * percent).div_ceil(100) - 1];
+    let [p50_ns, p95_ns, p99_ns] = [50, 95, 99].map(percentile);
+    Some(TraceDurations { traces, p50_ns, p95_ns, p99_ns, max_ns, buckets: buckets(&durations_ns) })
+}
+
+fn buckets(mut sorted_ns: &[u64]) -> Vec<DurationBucket> {
+    let powers = std::iter::successors(Some(1_u64), |power| power.checked_mul(10));
+    let bounds = powers.flat_map(|power| BOUND_FACTORS.map(|factor| factor.saturating_mul(power)));
+    let mut buckets = Vec::new();
+    for max_ns in bounds {
+        let traces = sorted_ns.partition_point(|duration| *duration <= max_ns);
+        if traces > 0 || !buckets.is_empty() {
+            buckets.push(DurationBucket { max_ns, traces });
+        }
+        sorted_ns = &sorted_ns[traces..];
+        if sorted_ns.is_empty() {
+            break;
+        }
+    }
+    buckets
+}
