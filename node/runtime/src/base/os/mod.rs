@@ -8,6 +8,7 @@ pub(crate) mod files;
 pub(crate) mod loopback;
 pub(crate) mod memory;
 pub(crate) mod open_files;
+pub(crate) mod pod;
 pub(crate) mod program;
 pub(crate) mod reload_outcome;
 pub(crate) mod service_manager;

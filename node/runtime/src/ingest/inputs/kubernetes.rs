@@ -11,6 +11,8 @@ use vigil_ingest::Kubernetes;
 use vigil_ingest_tokio::{Pod, PodApi, PodDetails};
 use vigil_model::Cause;
 
+use crate::base::os::pod;
+
 /// Timeout of a request.
 const TIME_LIMIT: Duration = Duration::from_secs(10);
 /// The annotation of a static pod that holds the id by which the kubelet names its log directory.
@@ -96,7 +98,7 @@ impl ApiServer {
     pub(super) fn new(settings: &Kubernetes) -> ApiServer {
         let account = Path::new(&settings.service_account);
         ApiServer {
-            url: settings.api.clone().or_else(url_in_environment),
+            url: settings.api.clone().or_else(pod::api_server_url),
             token_file: account.join("token"),
             ca_file: account.join("ca.crt"),
             connection: None,
@@ -161,13 +163,4 @@ impl PodObject {
         let is_same = uid == pod.uid || annotations.get(STATIC_POD_ID) == Some(&pod.uid);
         is_same.then(|| PodDetails { node: self.spec.node_name, labels: labels.into_iter().collect() })
     }
-}
-
-/// Returns the address that Kubernetes gives to every container.
-fn url_in_environment() -> Option<String> {
-    let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-    let host = variable("KUBERNETES_SERVICE_HOST")?;
-    let port = variable("KUBERNETES_SERVICE_PORT").unwrap_or_else(|| "443".to_owned());
-    let is_ipv6 = host.contains(':');
-    Some(if is_ipv6 { format!("https://[{host}]:{port}") } else { format!("https://{host}:{port}") })
 }
