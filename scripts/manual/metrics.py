@@ -111,7 +111,7 @@ def page(program: Path, repository: Path) -> str:
         for path in sorted((repository / folder).rglob("*.rs")):
             declared.update(declared_in(path.read_text("utf-8")))
     for name, kind in served_by_a_new_node(program).items():
-        if name not in declared or declared[name].kind != kind:
+        if name not in declared or kind not in (declared[name].kind, "untyped"):
             raise SystemExit(f"a node serves the {kind} {name}, but no call with its name and help was found")
 
     rows = []

@@ -58,7 +58,13 @@ impl Metrics {
     /// Encodes the metrics in the Prometheus text format, sorted by name.
     pub fn into_text(self) -> String {
         let families: Vec<MetricFamily> = self.families.into_values().collect();
-        TextEncoder::new().encode_to_string(&families).expect("every family has a name and a series")
+        let mut text = TextEncoder::new().encode_to_string(&families).expect("every family has a name and a series");
+        // `promtool` refuses a gauge with a counter's suffix. Released names stay, and the encoder lacks `untyped`.
+        let gauges = families.iter().filter(|family| family.get_field_type() == MetricType::GAUGE);
+        for name in gauges.map(MetricFamily::name).filter(|name| name.ends_with("_total")) {
+            text = text.replace(&format!("# TYPE {name} gauge"), &format!("# TYPE {name} untyped"));
+        }
+        text
     }
 
     fn add(&mut self, name: &'static str, help: &str, kind: MetricType, labels: Labels<'_>, mut series: Metric) {

@@ -52,6 +52,15 @@ pub(super) fn routes(api: &mut Routes) {
         op.response(200).about("The node can ingest and query").media("text/plain");
         op.errors(&[503]);
     });
+    api.get("/-/healthy", Need::Nothing, healthz, |op| {
+        op.id("promHealthy").summary("Prometheus: check liveness (alias of /healthz)");
+        op.response(200).about("The process responds").media("text/plain");
+    });
+    api.get("/-/ready", Need::Nothing, readyz, |op| {
+        op.id("promReady").summary("Prometheus: check readiness (alias of /readyz)");
+        op.response(200).about("The node can ingest and query").media("text/plain");
+        op.errors(&[503]);
+    });
     api.get("/openapi.json", Need::Nothing, openapi, |op| {
         op.id("openapi").summary("Get this OpenAPI document");
         op.response(200).any_json().about("An OpenAPI 3.1 document");

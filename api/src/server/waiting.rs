@@ -14,7 +14,11 @@ use crate::routes::health;
 
 /// Answers the liveness probe, and refuses everything else with the current `reason`.
 pub(super) fn router(reason: watch::Receiver<String>) -> Router {
-    Router::new().route("/healthz", get(health::healthz)).fallback(refuse).with_state(reason)
+    Router::new()
+        .route("/healthz", get(health::healthz))
+        .route("/-/healthy", get(health::healthz))
+        .fallback(refuse)
+        .with_state(reason)
 }
 
 async fn refuse(State(reason): State<watch::Receiver<String>>, request: Request) -> Response {

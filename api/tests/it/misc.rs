@@ -39,6 +39,8 @@ async fn health_and_status() {
     let node = Node::new(Script::default());
     assert_eq!(node.get("/healthz").await.text(), "ok\n");
     assert_eq!(node.get("/readyz").await.text(), "ready\n");
+    assert_eq!(node.get("/-/healthy").await.text(), "ok\n");
+    assert_eq!(node.get("/-/ready").await.text(), "ready\n");
     node.fake.script(|script| script.not_ready = Some("the disk is full".to_owned()));
     assert_eq!(node.get("/healthz").await.status, 200);
     let answer = node.get("/readyz").await;
