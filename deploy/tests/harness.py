@@ -8,7 +8,7 @@ import time
 import urllib.parse
 import urllib.request
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Self, TypeVar
@@ -102,7 +102,7 @@ class Node:
     def with_token(self, token: str | None) -> "Node":
         return Node(self.url, token)
 
-    def request(self, path: str, body: bytes | None = None) -> bytes:
+    def request(self, path: str, body: bytes | None = None, method: str | None = None) -> bytes:
         headers = {"Content-Type": "application/json"}
         if self.token:
             headers["Authorization"] = f"Bearer {self.token}"
@@ -110,7 +110,8 @@ class Node:
         tls.check_hostname = False
         tls.verify_mode = ssl.CERT_NONE
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=tls))
-        with direct.open(urllib.request.Request(self.url + path, body, headers), timeout=PATIENCE_SECONDS) as response:
+        request = urllib.request.Request(self.url + path, body, headers, method=method)
+        with direct.open(request, timeout=PATIENCE_SECONDS) as response:
             return response.read()
 
     def ingest(self, message: str) -> None:
@@ -121,15 +122,21 @@ class Node:
         parameters = urllib.parse.urlencode({"q": query, "class": event_class})
         return json.loads(self.request(f"/v1/query?{parameters}"))["rows"]
 
+    def prometheus(self, route: str, **parameters: object) -> Any:
+        """Returns the data from a route of Prometheus's API."""
+        return json.loads(self.request(f"/api/v1/{route}?{urllib.parse.urlencode(parameters)}"))["data"]
+
     def peers(self) -> list[dict[str, Any]]:
         return json.loads(self.request("/v1/peers"))["peers"]
 
 
-def start_node(processes: Processes, name: str, port: int, *flags: str | Path) -> Node:
-    """Starts a node on loopback, with `port` for HTTP and for peers."""
+def start_node(
+    processes: Processes, name: str, port: int, *flags: str | Path, inside: Sequence[str | Path] = ()
+) -> Node:
+    """Starts a node on loopback, with `port` for HTTP and for peers. `inside` is the command that runs it."""
     address = f"127.0.0.1:{port}"
     processes.start(
-        name, VIGIL, "up", "--name", name, "--data-dir", name, "--http", address, "--listen", address, *flags
+        name, *inside, VIGIL, "up", "--name", name, "--data-dir", name, "--http", address, "--listen", address, *flags
     )
     node = Node(f"http://{address}")
     eventually(f"{name} is ready", lambda: node.request("/readyz"))

@@ -66,6 +66,14 @@ def test_all_pods_get_the_annotations() -> None:
     assert [pod["metadata"]["annotations"]["team"] for pod in pods] == ["platform", "platform"]
 
 
+@pytest.mark.parametrize("account", ["", "discovery"])
+def test_stores_get_a_token_only_with_a_service_account(account: str) -> None:
+    objects = render(f"--set=serviceAccountName={account}")
+    (pod,) = [each["spec"]["template"]["spec"] for each in objects if each["kind"] == "StatefulSet"]
+    assert pod.get("serviceAccountName", "") == account
+    assert pod["automountServiceAccountToken"] == bool(account)
+
+
 def test_an_existing_secret_replaces_the_generated_one() -> None:
     objects = render("--set=existingSecret=mine,serviceMonitor.enabled=true", *EVERYTHING)
     assert "Secret" not in [each["kind"] for each in objects]

@@ -1,9 +1,9 @@
-//! Tests files of targets, and changes of the settings while the node runs.
+//! Tests files and servers that list targets, and changes of the settings while the node runs.
 
 use serde_json::{Value, json};
 use vigil_tests::{Cluster, Site};
 
-use crate::exporter::Exporter;
+use crate::exporter::{Exporter, Reply};
 use crate::{beside_settings, get, query, start, targets, wait_for, wait_for_error, wait_until_absent, write_file};
 
 fn wait_for_warning(site: &Site, text: &str) {
@@ -48,6 +48,54 @@ fn targets_follow_their_files_and_outlast_an_invalid_version() {
 }
 
 #[test]
+fn targets_follow_an_http_server_and_outlast_its_failures() {
+    let exporter = Exporter::of("a 1\n");
+    let groups =
+        json!([{"targets": [exporter.address], "labels": {"team": "blue"}}, {"targets": null, "labels": null}]);
+    let server = Exporter::start(move |_| Reply::text(&groups.to_string()));
+    let url = format!("http://{}/targets?key=hunter2", server.address);
+    let source = json!({"url": url, "refresh_interval": "100ms", "bearer_token": "tulip"});
+    let cluster = start(&[json!({"job_name": "app", "http_sd_configs": [source]})]);
+    let site = &cluster.sites[0];
+    wait_for(site, r#"a{team="blue"}"#);
+    assert_eq!(server.requests()[0].header("authorization"), "Bearer tulip");
+    assert_eq!(exporter.requests()[0].header("authorization"), "");
+
+    server.answer(|_| Reply::text(""));
+    wait_for_warning(site, "its previous targets are still scraped");
+    assert_eq!(targets(site).len(), 1);
+    assert!(!get(site, "/api/v1/targets", &[]).to_string().contains("hunter2"));
+
+    server.answer(|_| Reply::text("[]"));
+    wait_until_absent(site, r#"{job="app"}"#);
+    assert_eq!(get(site, "/api/v1/targets", &[])["warnings"], Value::Null);
+}
+
+#[test]
+fn the_network_policy_applies_to_discovered_targets_and_their_redirects() {
+    let closed = std::net::TcpListener::bind("127.0.0.2:0").expect("a free port");
+    let closed_address = closed.local_addr().expect("it is bound").to_string();
+    let location = format!("location: http://{closed_address}/");
+    let redirecting = Exporter::start(move |_| Reply::with(302, &[&location], b""));
+    let server = Exporter::start(|request| Reply::text(&json!([{"targets": [&request.path[1..]]}]).to_string()));
+    let job = |name: &str, url: String| json!({"job_name": name, "scrape_interval": "500ms", "http_sd_configs": [{"url": url}]});
+    let jobs = [
+        job("direct", format!("http://{}/{closed_address}", server.address)),
+        job("redirected", format!("http://{}/{}", server.address, redirecting.address)),
+        job("server", format!("http://{}/", redirecting.address)),
+    ];
+    let settings = json!({"scrape": {"deny": ["127.0.0.2"], "scrape_configs": jobs}});
+    let cluster = Cluster::with_settings(&[("site-a", &settings.to_string())]);
+    let site = &cluster.sites[0];
+    let refusal = "127.0.0.2 is in this node's `scrape.deny`";
+    wait_for_error(site, "direct", refusal);
+    wait_for_error(site, "redirected", refusal);
+    wait_for_warning(site, refusal);
+    closed.set_nonblocking(true).expect("a socket");
+    assert!(closed.accept().is_err(), "nothing has connected");
+}
+
+#[test]
 fn a_prometheus_file_is_reloaded_and_an_invalid_one_changes_nothing() {
     let exporter = Exporter::of("a 1\nb 1\n");
     let cluster = Cluster::with_settings(&[("site-a", "")]);
@@ -65,10 +113,10 @@ fn a_prometheus_file_is_reloaded_and_an_invalid_one_changes_nothing() {
     let gaps = query(site, "changes((count(up) or vector(0))[5m:50ms]) > 1");
     assert_eq!(gaps, [Value::Null; 0], "the target was not ended and started anew");
 
-    prometheus("dns_sd_configs: []");
+    prometheus("ec2_sd_configs: []");
     site.wait("the reload fails", |site| {
         let problem = get(site, "/v1/status", &[])["settings_problem"].to_string();
-        problem.contains("prometheus.yml:5:3") && problem.contains("`dns_sd_configs` is not supported")
+        problem.contains("prometheus.yml:5:3") && problem.contains("`ec2_sd_configs` is not supported")
     });
     let before = exporter.requests().len();
     site.wait("scraping goes on", |_| exporter.requests().len() > before + 1);

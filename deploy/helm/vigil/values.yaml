@@ -31,6 +31,8 @@ settings: {}
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
+# An existing service account for the stores, with which kubernetes_sd_configs finds the targets to scrape.
+serviceAccountName: ""
 # Ports of sources in `settings`, such as {name: syslog, port: 5514, protocol: UDP}.
 extraPorts: []
 

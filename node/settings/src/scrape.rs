@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use vigil_metrics::scrape::{Job, JobReader, ROUNDS_MAX, shown_address};
 use vigil_model::tree::{Content, Fault, Node, Options, Place};
+use vigil_uptime::{NetworkPolicy, parse_network};
 
 use crate::problem::{Origin, Problem};
 use crate::read_file;
@@ -31,11 +32,14 @@ pub struct ScrapeSettings {
     pub jobs: Vec<Job>,
     /// How many scrapes of a target are written together.
     pub rounds_per_batch: u32,
+    /// What the jobs may contact whose targets come from Kubernetes, DNS or HTTP.
+    pub networks: NetworkPolicy,
 }
 
 impl Default for ScrapeSettings {
     fn default() -> ScrapeSettings {
-        ScrapeSettings { jobs: Vec::new(), rounds_per_batch: 1 }
+        let allow = ["0.0.0.0/0", "::/0"].into_iter().flat_map(parse_network).collect();
+        ScrapeSettings { jobs: Vec::new(), rounds_per_batch: 1, networks: NetworkPolicy { allow, deny: Vec::new() } }
     }
 }
 
@@ -59,6 +63,7 @@ pub fn scrape(sections: &Sections, variables: &BTreeMap<String, String>) -> Scra
     if let Some(rounds) = options.number("rounds_per_batch", 1, u64::from(ROUNDS_MAX)) {
         config.settings.rounds_per_batch = rounds as u32;
     }
+    read_networks(node, &mut options, &mut config.settings.networks);
     let ignored_jobs: Vec<String> = options.texts("ignore_jobs").iter().map(|(_, name)| (*name).to_owned()).collect();
     let global = options.node("global");
     let mut reader = match options.text("config_file") {
@@ -74,6 +79,22 @@ pub fn scrape(sections: &Sections, variables: &BTreeMap<String, String>) -> Scra
     options.finish();
     config.add_errors(file, faults);
     config
+}
+
+/// Takes `allow` and `deny`. A list replaces its default even if it is empty.
+fn read_networks(section: &Node, options: &mut Options<'_, '_>, policy: &mut NetworkPolicy) {
+    let Content::Map(entries) = &section.content else { return };
+    for (key, networks) in [("allow", &mut policy.allow), ("deny", &mut policy.deny)] {
+        if entries.iter().any(|entry| entry.key == key) {
+            networks.clear();
+        }
+        for (at, text) in options.texts(key) {
+            match parse_network(text) {
+                Ok(network) => networks.push(network),
+                Err(error) => options.fault(at, format_args!("`{key}`: {error}")),
+            }
+        }
+    }
 }
 
 impl ScrapeConfig {
@@ -314,7 +335,7 @@ scrape_configs: [{job_name: a, consul_sd_configs: []}]
             missing.yml: error: cannot be read: No such file or directory (os error 2)
             url.yml: error: job `b`, target `***@b:1/metrics`: its address is not HOST or HOST:PORT; use `scheme`, `metrics_path` and `basic_auth` for the rest of a URL
             prometheus.yml:2:1: error: Prometheus's settings: unknown key `scrape_config`; did you mean `scrape_configs`?
-            prometheus.yml:3:32: error: `consul_sd_configs` is not supported; use `static_configs` or `file_sd_configs`, or list the job in `scrape.ignore_jobs` and let an agent send its samples by remote write
+            prometheus.yml:3:32: error: `consul_sd_configs` is not supported; use `file_sd_configs`, `http_sd_configs` or `dns_sd_configs`, or list the job in `scrape.ignore_jobs` and let an agent send its samples by remote write
             vigil.yaml:1:57: error: scrape: `rounds_per_batch`: `9` is not a whole number from 1 to 4"#]].assert_eq(&read(&[("vigil.yaml", own), ("prometheus.yml", prometheus), ("url.yml", url)]));
     }
 }

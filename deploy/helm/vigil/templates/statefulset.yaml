@@ -21,7 +21,10 @@ spec:
     spec:
       # Kubernetes would add variables such as VIGIL_PORT for a Service named vigil, which look like settings.
       enableServiceLinks: false
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ not (empty .Values.serviceAccountName) }}
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}

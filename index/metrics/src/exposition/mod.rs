@@ -4,12 +4,14 @@
 //! lines, such as that a counter is never negative: one odd value must not cost all samples of a target.
 
 mod cursor;
+pub(crate) mod protobuf;
 #[cfg(test)]
 mod tests;
 
 use std::borrow::Cow;
 
 use self::cursor::Cursor;
+pub use self::protobuf::ProtobufError;
 use crate::MetricType;
 
 /// Maximum number of labels on one line. The search for duplicates takes quadratic time.
@@ -21,6 +23,13 @@ const END_LINE: &str = "# EOF";
 pub type TextLabel<'t> = (Cow<'t, str>, Cow<'t, str>);
 
 /// The formats in which targets expose their metrics.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ResponseFormat {
+    Lines(Format),
+    Protobuf,
+}
+
+/// The formats that have one sample on each line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     /// The Prometheus text format, versions 0.0.4 and 1.0.0.

@@ -13,7 +13,7 @@ const RESERVED_SCHEMA_MAX: i64 = 52;
 
 /// A histogram as it was sent.
 #[derive(Default)]
-pub(super) struct HistogramMessage {
+pub(crate) struct HistogramMessage {
     pub(super) time: i64,
     pub(super) start_time: i64,
     pub(super) sum: f64,
@@ -59,7 +59,7 @@ impl HistogramMessage {
         Ok(message)
     }
 
-    fn read_field(&mut self, number: u32, value: Wire<'_>) -> Result<(), Malformed> {
+    pub(crate) fn read_field(&mut self, number: u32, value: Wire<'_>) -> Result<(), Malformed> {
         match (number, value) {
             (1, Wire::Varint(count)) => self.count = count as f64,
             (2, Wire::Fixed64(bits)) => {
@@ -88,7 +88,7 @@ impl HistogramMessage {
         Ok(())
     }
 
-    pub(super) fn into_histogram(self) -> Result<Histogram, HistogramError> {
+    pub(crate) fn into_histogram(self) -> Result<Histogram, HistogramError> {
         let mut positive = self.positive.buckets()?;
         let mut negative = self.negative.buckets()?;
         let layout = if self.schema == CUSTOM_SCHEMA {

@@ -11,6 +11,7 @@ mod v2;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use self::histogram::HistogramMessage;
 use crate::push::{Collector, PushError, Pushed, Reserve};
 use crate::{MetricType, SampleCounts};
 

@@ -10,6 +10,17 @@ pub struct TargetGroup {
     pub labels: LabelSet,
 }
 
+impl TargetGroup {
+    /// Returns a group with one address. The host may be an IPv6 address without brackets.
+    pub fn of_host(host: &str, port: Option<i32>, labels: LabelSet) -> TargetGroup {
+        let mut address = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
+        if let Some(port) = port {
+            address += &format!(":{port}");
+        }
+        TargetGroup { addresses: vec![address], labels }
+    }
+}
+
 /// Reads the groups in a file of `file_sd_configs`, and gives them its `path` as a label.
 pub fn read_target_file(root: &Node, path: &str, faults: &mut Vec<Fault>) -> Vec<TargetGroup> {
     let items = match &root.content {

@@ -4,6 +4,7 @@
 mod config;
 mod discovery;
 mod gathering;
+pub mod kubernetes;
 mod response;
 mod rounds;
 mod target;
@@ -11,7 +12,9 @@ mod target;
 mod tests;
 pub mod turns;
 
-pub use config::{Authorization, Http, Job, JobReader, TlsFiles};
+pub use config::{
+    Authorization, DnsRecord, DnsSource, Http, HttpSource, Job, JobReader, KubernetesSource, Server, Source, TlsFiles,
+};
 pub use discovery::{TargetGroup, read_target_file};
 pub use gathering::{Gathering, ROUNDS_MAX};
 pub use response::{ResponseError, Scraped, read_response};

@@ -1,5 +1,7 @@
 //! Turns the body of a response into samples with the labels of their target.
 
+mod protobuf;
+
 use std::borrow::Cow;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -8,9 +10,11 @@ use vigil_promql::{Label, METRIC_NAME};
 use super::config::{Limits, SampleSettings};
 use super::turns::LEASE_METRIC;
 use super::{Job, Target};
-use crate::exposition::{Entry, Format, ParseError, Parser, Sample, TextLabel};
+use crate::exposition::{
+    Entry, Format, ParseError, Parser, ProtobufError, ResponseFormat, Sample, SampleExemplar, TextLabel,
+};
 use crate::relabel::{Labels, Verdict, relabel};
-use crate::{Exemplar, LabelError, Metadata, MetricType, Samples};
+use crate::{Exemplar, LabelError, Metadata, MetricType, Samples, SeriesIndex};
 
 /// Maximum number of descriptions that are kept of one response.
 const FAMILIES_MAX: usize = 100_000;
@@ -24,7 +28,7 @@ const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 /// The samples of one response.
 #[derive(Debug, Default)]
 pub struct Scraped {
-    /// Has one series for each float, in the same order.
+    /// Has one series for each float and each histogram.
     pub(super) samples: Samples,
     /// For each series, whether it gets a stale marker when it leaves.
     pub(super) ends_with_marker: Vec<bool>,
@@ -37,6 +41,12 @@ pub struct Scraped {
 pub enum ResponseError {
     #[error("invalid metrics in {0}")]
     Syntax(#[from] ParseError),
+    #[error("invalid metrics in protobuf: {0}")]
+    Protobuf(#[from] ProtobufError),
+    #[error("the labels and buckets take more than {} MiB", protobuf::EXPANDED_BYTES_MAX >> 20)]
+    ExpandsTooFar,
+    #[error("a histogram exceeds `native_histogram_bucket_limit` ({0}) even at the lowest resolution")]
+    TooManyBuckets(usize),
     #[error("the response is compressed twice, or lacks `Content-Encoding: gzip`; try `enable_compression: false`")]
     Compressed,
     #[error("after `metric_relabel_configs`, {0}")]
@@ -57,7 +67,7 @@ impl ResponseError {
 /// Reads the response to the scrape at `time`.
 pub fn read_response(
     body: &[u8],
-    format: Format,
+    format: ResponseFormat,
     job: &Job,
     target: &Target,
     time: i64,
@@ -65,25 +75,17 @@ pub fn read_response(
     if body.starts_with(GZIP_MAGIC) {
         return Err(ResponseError::Compressed);
     }
-    // Some .NET libraries write it.
-    let body = body.strip_prefix(BYTE_ORDER_MARK).unwrap_or(body);
-    let mut parser = Parser::new(body, format)?;
     let mut reader = ResponseReader {
         settings: &job.samples,
         target,
-        format,
         time,
         scraped: Scraped::default(),
         labels: Labels::default(),
         group: Group::default(),
     };
-    while let Some(entry) = parser.next_entry()? {
-        match entry {
-            Entry::Type { family, metric_type } => reader.family(&family).metric_type = metric_type,
-            Entry::Help { family, help } => reader.family(&family).help = help.into_owned(),
-            Entry::Unit { family, unit } => reader.family(&family).unit = unit.to_owned(),
-            Entry::Sample(sample) => reader.add(&sample)?,
-        }
+    match format {
+        ResponseFormat::Lines(format) => reader.read_lines(body, format)?,
+        ResponseFormat::Protobuf => protobuf::read(body, &mut reader)?,
     }
     Ok(reader.scraped)
 }
@@ -91,7 +93,6 @@ pub fn read_response(
 struct ResponseReader<'t> {
     settings: &'t SampleSettings,
     target: &'t Target,
-    format: Format,
     time: i64,
     scraped: Scraped,
     /// The labels of the current sample.
@@ -108,6 +109,21 @@ struct Group {
 }
 
 impl<'t> ResponseReader<'t> {
+    fn read_lines(&mut self, body: &'t [u8], format: Format) -> Result<(), ResponseError> {
+        // Some .NET libraries write it.
+        let body = body.strip_prefix(BYTE_ORDER_MARK).unwrap_or(body);
+        let mut parser = Parser::new(body, format)?;
+        while let Some(entry) = parser.next_entry()? {
+            match entry {
+                Entry::Type { family, metric_type } => self.family(&family).metric_type = metric_type,
+                Entry::Help { family, help } => self.family(&family).help = help.into_owned(),
+                Entry::Unit { family, unit } => self.family(&family).unit = unit.to_owned(),
+                Entry::Sample(sample) => self.add(&sample, format)?,
+            }
+        }
+        Ok(())
+    }
+
     fn family(&mut self, name: &str) -> &mut Metadata {
         let families = &mut self.scraped.samples.metadata;
         if families.last().is_none_or(|last| last.family != name) {
@@ -123,23 +139,33 @@ impl<'t> ResponseReader<'t> {
         Some((family.metric_type, name.strip_prefix(&family.family)?))
     }
 
-    fn add(&mut self, sample: &Sample<'_, 't>) -> Result<(), ResponseError> {
-        self.scraped.exposed += 1;
-        if self.format == Format::OpenMetrics {
+    fn add(&mut self, sample: &Sample<'_, 't>, format: Format) -> Result<(), ResponseError> {
+        if format == Format::OpenMetrics {
             self.note_start_time(sample);
         }
+        let Some((series, time)) = self.add_series(sample)? else { return Ok(()) };
+        self.scraped.samples.add_float(series, time, sample.value);
+        if let Some(exemplar) = &sample.exemplar {
+            self.add_exemplar(series, exemplar, time);
+        }
+        Ok(())
+    }
+
+    /// Returns the series and the time under which the caller adds the sample's value, or `None` if it is dropped.
+    fn add_series(&mut self, sample: &Sample<'_, 't>) -> Result<Option<(SeriesIndex, i64)>, ResponseError> {
+        self.scraped.exposed += 1;
         self.set_exposed_labels(sample);
         self.add_target_labels();
         if relabel(&self.settings.rules, &mut self.labels) == Verdict::Drop || self.labels.0.is_empty() {
-            return Ok(());
+            return Ok(None);
         }
         // A target must not be able to make nodes stand by.
         if self.labels.get(METRIC_NAME) == LEASE_METRIC {
-            return Ok(());
+            return Ok(None);
         }
         check_limits(&self.labels, &self.settings.limits)?;
         let samples = &mut self.scraped.samples;
-        if samples.floats.len() == self.settings.limits.samples {
+        if samples.counts().samples() == self.settings.limits.samples {
             return Err(ResponseError::TooManySamples(self.settings.limits.samples));
         }
         for (name, value) in &self.target.external_labels {
@@ -148,18 +174,17 @@ impl<'t> ResponseReader<'t> {
         let mut labels: Vec<Label<'_>> = self.labels.0.iter().map(|(name, value)| (&**name, &**value)).collect();
         let series = samples.add_series(&mut labels)?;
         let own_time = if self.settings.honor_timestamps { sample.time } else { None };
-        let time = own_time.unwrap_or(self.time);
-        samples.add_float(series, time, sample.value);
         self.scraped.ends_with_marker.push(own_time.is_none() || self.settings.track_timestamps_staleness);
+        Ok(Some((series, own_time.unwrap_or(self.time))))
+    }
+
+    fn add_exemplar(&mut self, series: SeriesIndex, exemplar: &SampleExemplar<'_, '_>, sample_time: i64) {
         // As in Prometheus, an exemplar that is too long costs no sample.
-        if let Some(exemplar) = &sample.exemplar
-            && count_chars(exemplar.labels) <= EXEMPLAR_CHARS_MAX
-        {
+        if count_chars(exemplar.labels) <= EXEMPLAR_CHARS_MAX {
             let labels = exemplar.labels.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
-            let time = exemplar.time.unwrap_or(time);
-            samples.exemplars.push((series, Exemplar { labels, time, value: exemplar.value }));
+            let time = exemplar.time.unwrap_or(sample_time);
+            self.scraped.samples.exemplars.push((series, Exemplar { labels, time, value: exemplar.value }));
         }
-        Ok(())
     }
 
     /// Gives the value of a `_created` line to the samples before it as their start time. It also stays a series.

@@ -32,7 +32,7 @@ impl Rounds {
     pub fn record(&mut self, target: &Target, scraped: Option<Scraped>, time: i64, duration: Duration) -> Samples {
         let is_up = scraped.is_some();
         let Scraped { samples: current, ends_with_marker, exposed } = scraped.unwrap_or_default();
-        let relabelled = current.floats.len();
+        let relabelled = current.counts().samples();
         let mut round = without_duplicates(&current);
 
         // lookup only: which series are in this round
@@ -90,6 +90,7 @@ fn without_duplicates(samples: &Samples) -> Samples {
     // lookup only: which samples have occurred
     let mut seen = HashSet::with_capacity(samples.floats.len());
     distinct.floats.retain(|point| seen.insert((samples.key(point.series), point.time)));
+    distinct.histograms.retain(|point| seen.insert((samples.key(point.series), point.time)));
     distinct
 }
 

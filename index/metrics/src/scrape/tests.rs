@@ -1,5 +1,8 @@
 //! Tests of settings, targets, rounds and turns.
 
+mod kubernetes;
+mod protobuf;
+
 use std::fmt::Write;
 use std::path::Path;
 use std::time::Duration;
@@ -12,7 +15,7 @@ use vigil_promql::is_stale;
 use super::turns::{Health, Lease};
 use super::*;
 use crate::Samples;
-use crate::exposition::Format;
+use crate::exposition::{Format, ResponseFormat};
 
 fn read(yaml: &str) -> (Vec<Job>, Vec<String>) {
     let (root, mut faults) = vigil_yaml::read(yaml);
@@ -52,7 +55,7 @@ fn show(samples: &Samples) -> String {
 
 fn scrape(job: &Job, body: &str, time: i64) -> Result<Scraped, ResponseError> {
     let format = if body.ends_with("# EOF") { Format::OpenMetrics } else { Format::Text };
-    read_response(body.as_bytes(), format, job, &target_of(job), time)
+    read_response(body.as_bytes(), ResponseFormat::Lines(format), job, &target_of(job), time)
 }
 
 #[test]
@@ -74,13 +77,13 @@ fn unsupported_and_invalid_keys_are_errors_with_a_position() {
     let yaml = "\
 scrape_configs:
 - job_name: a
-  kubernetes_sd_configs: [{role: pod}]
+  consul_sd_configs: [{server: c}]
   scrape_intervall: 5s
-  scrape_native_histograms: true
+  extra_scrape_metrics: true
 - job_name: a
   scrape_interval: 5s
   scrape_timeout: 6s
-  scrape_protocols: [PrometheusProto]
+  scrape_protocols: [Json]
 - scrape_interval: 15
   basic_auth: {password: hunter2, password_file: p}
   bearer_token: hunter2
@@ -88,18 +91,38 @@ scrape_configs:
   static_configs: {targets: [a]}
 ";
     expect![[r#"
-        3:3: `kubernetes_sd_configs` is not supported; use `static_configs` or `file_sd_configs`, or list the job in `scrape.ignore_jobs` and let an agent send its samples by remote write
-        5:29: scrape_configs: only `scrape_native_histograms: false` is supported
+        3:3: `consul_sd_configs` is not supported; use `file_sd_configs`, `http_sd_configs` or `dns_sd_configs`, or list the job in `scrape.ignore_jobs` and let an agent send its samples by remote write
+        5:25: scrape_configs: only `extra_scrape_metrics: false` is supported
         4:3: scrape_configs: unknown key `scrape_intervall`; did you mean `scrape_interval`?
         6:13: scrape_configs: there is already a job named `a`
         6:3: scrape_configs: `scrape_timeout` is longer than `scrape_interval`
-        9:22: scrape_configs: `scrape_protocols`: `PrometheusProto` is not supported; there are: OpenMetricsText1.0.0, OpenMetricsText0.0.1, PrometheusText1.0.0, PrometheusText0.0.4
+        9:22: scrape_configs: `scrape_protocols`: `Json` is not supported; there are: PrometheusProto, OpenMetricsText1.0.0, OpenMetricsText0.0.1, PrometheusText1.0.0, PrometheusText0.0.4
         10:3: scrape_configs: `job_name` is missing
         10:20: scrape_configs: `scrape_interval`: `15` is not a duration from 10ms to 7d, such as 15s or 1m30s
         14:19: scrape_configs: `static_configs` must be a list
         13:15: tls_config: set both `cert_file` and `key_file`, or neither
         11:50: basic_auth: set either `password` or `password_file`
         10:3: scrape_configs: set only one of `basic_auth`, `authorization` and `bearer_token`"#]].assert_eq(&read(yaml).1.join("\n"));
+}
+
+#[test]
+fn a_source_that_cannot_work_is_an_error() {
+    for (keys, complaint) in [
+        ("kubernetes_sd_configs: [{role: endpoints}]", "use `endpointslice`"),
+        ("kubernetes_sd_configs: [{role: pod, kubeconfig_file: k}]", "use `api_server`"),
+        ("kubernetes_sd_configs: [{role: pod, bearer_token: hunter2}]", "need `api_server`"),
+        ("kubernetes_sd_configs: [{role: pod, selectors: [{role: service}]}]", "reads no services"),
+        ("kubernetes_sd_configs: [{role: pod, namespaces: {names: [a/b]}}]", "not the name of a namespace"),
+        ("dns_sd_configs: [{names: [a], type: A}]", "`port` is missing"),
+        ("http_sd_configs: [{url: 'http://me:hunter2@a'}]", "`basic_auth`"),
+        ("http_sd_configs: [{url: a}]", "begins with http://"),
+    ] {
+        let (_, faults) = read(&format!("scrape_configs: [{{job_name: j, {keys}}}]"));
+        assert!(
+            matches!(&faults[..], [fault] if fault.contains(complaint) && !fault.contains("hunter2")),
+            "{faults:?}"
+        );
+    }
 }
 
 #[test]
@@ -179,7 +202,7 @@ fn a_target_cannot_expose_a_lease() {
 fn a_byte_order_mark_is_skipped_and_undeclared_gzip_is_named() {
     let job = job_with("");
     assert_eq!(scrape(&job, "\u{feff}a 1", 1).unwrap().exposed, 1);
-    let compressed = read_response(b"\x1f\x8b\x08", Format::Text, &job, &target_of(&job), 1);
+    let compressed = read_response(b"\x1f\x8b\x08", ResponseFormat::Lines(Format::Text), &job, &target_of(&job), 1);
     assert!(matches!(compressed, Err(ResponseError::Compressed)));
 }
 

@@ -95,6 +95,8 @@ pub const SERIES_PAGES_BYTES: usize = 64 * 1024 * 1024;
 
 /// Targets that one node scrapes or stands by for.
 pub const SCRAPE_TARGETS_MAX: usize = 20_000;
+/// Objects in one list or watch of Kubernetes. The largest supported cluster has 150,000 pods.
+pub const SCRAPE_KUBERNETES_OBJECTS_MAX: usize = 200_000;
 /// Dropped targets of one job that are listed.
 pub const SCRAPE_DROPPED_TARGETS_MAX: usize = 100;
 /// Scrapes in progress; further ones wait. A low limit on open files lowers it.

@@ -7,34 +7,43 @@ use vigil_net::{Secret, SecretSource};
 
 use super::read::skip;
 use super::{Authorization, Http, TlsFiles};
-use crate::exposition::Format;
+use crate::exposition::{Format, ResponseFormat};
 
 /// A value of `scrape_protocols`.
 #[derive(Clone, Copy)]
 struct Protocol {
     name: &'static str,
     media_type: &'static str,
-    format: Format,
+    format: ResponseFormat,
 }
 
 /// In the default order of preference.
-const PROTOCOLS: [Protocol; 4] = [
+const PROTOCOLS: [Protocol; 5] = [
+    Protocol {
+        name: "PrometheusProto",
+        media_type: "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=delimited",
+        format: ResponseFormat::Protobuf,
+    },
     Protocol {
         name: "OpenMetricsText1.0.0",
         media_type: "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8",
-        format: Format::OpenMetrics,
+        format: ResponseFormat::Lines(Format::OpenMetrics),
     },
     Protocol {
         name: "OpenMetricsText0.0.1",
         media_type: "application/openmetrics-text;version=0.0.1",
-        format: Format::OpenMetrics,
+        format: ResponseFormat::Lines(Format::OpenMetrics),
     },
     Protocol {
         name: "PrometheusText1.0.0",
         media_type: "text/plain;version=1.0.0;escaping=allow-utf-8",
-        format: Format::Text,
+        format: ResponseFormat::Lines(Format::Text),
     },
-    Protocol { name: "PrometheusText0.0.4", media_type: "text/plain;version=0.0.4", format: Format::Text },
+    Protocol {
+        name: "PrometheusText0.0.4",
+        media_type: "text/plain;version=0.0.4",
+        format: ResponseFormat::Lines(Format::Text),
+    },
 ];
 
 #[derive(Debug, thiserror::Error)]
@@ -45,8 +54,10 @@ fn protocol(name: &str) -> Result<Protocol, UnsupportedProtocol> {
     PROTOCOLS.into_iter().find(|protocol| protocol.name == name).ok_or_else(|| UnsupportedProtocol(name.to_owned()))
 }
 
-pub(super) fn default_accept() -> String {
-    accept(&PROTOCOLS)
+/// Only native histograms are a reason to ask for protobuf.
+pub(super) fn default_accept(scrapes_native_histograms: bool) -> String {
+    let [_protobuf, texts @ ..] = &PROTOCOLS;
+    if scrapes_native_histograms { accept(&PROTOCOLS) } else { accept(texts) }
 }
 
 fn accept(protocols: &[Protocol]) -> String {
@@ -79,12 +90,24 @@ pub(super) fn read_http(
     let tls = options.node("tls_config").map(|node| read_tls(node, directory, options.faults()));
     Http {
         accept,
-        fallback_format: fallback.map_or(Format::Text, |protocol| protocol.format),
+        fallback_format: fallback.map_or(ResponseFormat::Lines(Format::Text), |protocol| protocol.format),
         authorization: read_authorization(options, directory),
         tls: tls.unwrap_or_default(),
         follows_redirects: options.flag("follow_redirects", true),
         accepts_gzip: options.flag("enable_compression", true),
         body_bytes_max,
+    }
+}
+
+/// Takes the keys that concern the requests to a server that lists targets.
+pub(super) fn read_discovery_http(options: &mut Options<'_, '_>, directory: &Path) -> Http {
+    skip(options, &["enable_http2"]);
+    let tls = options.node("tls_config").map(|node| read_tls(node, directory, options.faults()));
+    Http {
+        authorization: read_authorization(options, directory),
+        tls: tls.unwrap_or_default(),
+        follows_redirects: options.flag("follow_redirects", true),
+        ..Http::for_discovery()
     }
 }
 

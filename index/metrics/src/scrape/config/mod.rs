@@ -1,7 +1,10 @@
 //! The jobs of `scrape_configs`, with the defaults of `global` filled in.
 
+mod histograms;
 mod http;
+mod kubernetes;
 mod read;
+mod sources;
 mod units;
 
 use std::path::PathBuf;
@@ -10,10 +13,13 @@ use std::time::Duration;
 use vigil_net::SecretSource;
 use vigil_promql::LabelSet;
 
+pub(super) use self::histograms::HistogramSettings;
+pub use self::kubernetes::KubernetesSource;
 pub use self::read::JobReader;
+pub use self::sources::{DnsRecord, DnsSource, HttpSource, Server, Source};
 pub(super) use self::units::{InvalidDuration, parse_duration};
 use super::TargetGroup;
-use crate::exposition::Format;
+use crate::exposition::{Format, ResponseFormat};
 use crate::relabel::RelabelRule;
 
 /// One entry of `scrape_configs`.
@@ -23,6 +29,8 @@ pub struct Job {
     pub static_groups: Vec<TargetGroup>,
     /// The files that list more targets. The last part of a path may hold `*`.
     pub target_files: Vec<PathBuf>,
+    /// The services that list more targets.
+    pub sources: Vec<Source>,
     pub http: Http,
     /// Maximum number of targets after relabelling.
     pub target_limit: usize,
@@ -44,13 +52,16 @@ pub(super) struct SampleSettings {
     pub(super) track_timestamps_staleness: bool,
     pub(super) rules: Vec<RelabelRule>,
     pub(super) limits: Limits,
+    pub(super) histograms: HistogramSettings,
 }
 
 impl SampleSettings {
     /// Returns a text that differs whenever a response would yield other series.
     pub(super) fn describe(&self) -> String {
         let rules: Vec<String> = self.rules.iter().map(RelabelRule::describe).collect();
-        format!("{} {} {rules:?}", self.honor_labels, self.honor_timestamps)
+        // Other jobs keep the text of earlier releases, and so take turns with them.
+        let histograms = if self.histograms.scrapes_native { format!(" {:?}", self.histograms) } else { String::new() };
+        format!("{} {} {rules:?}{histograms}", self.honor_labels, self.honor_timestamps)
     }
 }
 
@@ -63,13 +74,13 @@ pub(super) struct Limits {
     pub(super) label_value_bytes: usize,
 }
 
-/// How the targets of a job are asked.
+/// How the targets of a job are asked, or a server that lists them.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Http {
     /// The value of the header `Accept`.
     pub accept: String,
     /// The format of a response whose `Content-Type` names none.
-    pub fallback_format: Format,
+    pub fallback_format: ResponseFormat,
     pub authorization: Option<Authorization>,
     pub tls: TlsFiles,
     pub follows_redirects: bool,
@@ -107,12 +118,26 @@ pub struct TlsFiles {
 }
 
 impl Http {
+    /// Returns the defaults for a server that lists targets.
+    pub fn for_discovery() -> Http {
+        Http {
+            accept: "application/json".to_owned(),
+            fallback_format: ResponseFormat::Lines(Format::Text),
+            authorization: None,
+            tls: TlsFiles::default(),
+            follows_redirects: true,
+            accepts_gzip: false,
+            body_bytes_max: read::BODY_BYTES_DEFAULT_MAX,
+        }
+    }
+
     /// Returns the format of a response with this `Content-Type`.
-    pub fn format_of(&self, content_type: &str) -> Format {
+    pub fn format_of(&self, content_type: &str) -> ResponseFormat {
         let media_type = content_type.split(';').next().unwrap_or_default().trim();
         match media_type.to_ascii_lowercase().as_str() {
-            "application/openmetrics-text" => Format::OpenMetrics,
-            "text/plain" => Format::Text,
+            "application/openmetrics-text" => ResponseFormat::Lines(Format::OpenMetrics),
+            "text/plain" => ResponseFormat::Lines(Format::Text),
+            "application/vnd.google.protobuf" => ResponseFormat::Protobuf,
             _ => self.fallback_format,
         }
     }

@@ -8,33 +8,26 @@ use vigil_model::tree::{Content, Fault, Node, Options};
 use vigil_promql::LabelSet;
 
 use super::http::{self, read_http};
+use super::sources::read_sources;
 use super::units::{parse_duration, parse_size};
-use super::{Job, Limits, SampleSettings};
+use super::{HistogramSettings, Job, Limits, SampleSettings};
 use crate::relabel::read_rules;
 use crate::scrape::discovery::{read_group, read_labels};
 
 /// Maximum number of samples in a scrape, unless `sample_limit` is set.
 const SAMPLES_DEFAULT_MAX: usize = 1_000_000;
 /// Maximum size of a response, unless `body_size_limit` is set.
-const BODY_BYTES_DEFAULT_MAX: usize = 64 << 20;
+pub(super) const BODY_BYTES_DEFAULT_MAX: usize = 64 << 20;
 
 /// The way out for a job that needs something unsupported.
-const LEAVE_TO_AGENT: &str = "list the job in `scrape.ignore_jobs` and let an agent send its samples by remote write";
+pub(super) const LEAVE_TO_AGENT: &str =
+    "list the job in `scrape.ignore_jobs` and let an agent send its samples by remote write";
 
 /// Keys of `global` about other parts of Prometheus.
 const UNRELATED_GLOBAL_KEYS: [&str; 4] =
     ["evaluation_interval", "rule_query_offset", "query_log_file", "scrape_failure_log_file"];
-/// Keys whose value makes no difference to the samples of a text format.
-const IRRELEVANT_KEYS: [&str; 5] = [
-    "always_scrape_classic_histograms",
-    "scrape_classic_histograms",
-    "native_histogram_bucket_limit",
-    "native_histogram_min_bucket_factor",
-    "keep_dropped_targets",
-];
 /// Keys that are supported only with this value.
-const FIXED_KEYS: [(&str, &str); 5] = [
-    ("scrape_native_histograms", "false"),
+const FIXED_KEYS: [(&str, &str); 4] = [
     ("convert_classic_histograms_to_nhcb", "false"),
     ("extra_scrape_metrics", "false"),
     ("metric_name_validation_scheme", "utf8"),
@@ -46,7 +39,9 @@ const FIXED_KEYS: [(&str, &str); 5] = [
 struct Defaults {
     interval: Duration,
     timeout: Duration,
-    accept: String,
+    /// `None` unless `scrape_protocols` is set.
+    accept: Option<String>,
+    histograms: HistogramSettings,
     body_bytes_max: usize,
     target_limit: usize,
     limits: Limits,
@@ -73,7 +68,8 @@ impl JobReader {
         let mut defaults = Defaults {
             interval: Duration::from_secs(60),
             timeout: Duration::from_secs(10),
-            accept: http::default_accept(),
+            accept: None,
+            histograms: HistogramSettings::default(),
             body_bytes_max: BODY_BYTES_DEFAULT_MAX,
             target_limit: unlimited,
             limits,
@@ -115,8 +111,9 @@ impl JobReader {
         let node = without_unsupported_keys(node, faults);
         let mut options = Options::of(&node, "scrape_configs", faults);
         let name = self.read_name(&mut options);
-        let Defaults { interval, timeout, accept, body_bytes_max, target_limit, limits } =
+        let Defaults { interval, timeout, accept, histograms, body_bytes_max, target_limit, limits } =
             self.defaults.overridden_by(&mut options);
+        let accept = accept.unwrap_or_else(|| http::default_accept(histograms.scrapes_native));
         let static_configs = list(&mut options, "static_configs");
         let file_sd_configs = list(&mut options, "file_sd_configs");
         let relabel_configs = list(&mut options, "relabel_configs");
@@ -127,11 +124,13 @@ impl JobReader {
             track_timestamps_staleness: options.flag("track_timestamps_staleness", false),
             rules: read_rules(metric_relabel_configs, "metric_relabel_configs", options.faults()),
             limits,
+            histograms,
         };
         let job = Job {
             name,
             static_groups: static_configs.iter().map(|item| read_group(item, options.faults())).collect(),
             target_files: read_target_files(file_sd_configs, directory, options.faults()),
+            sources: read_sources(&mut options, directory),
             http: read_http(&mut options, directory, accept, body_bytes_max),
             target_limit,
             interval,
@@ -171,7 +170,7 @@ impl Defaults {
             label_name_bytes: limit(options, "label_name_length_limit", self.limits.label_name_bytes),
             label_value_bytes: limit(options, "label_value_length_limit", self.limits.label_value_bytes),
         };
-        skip(options, &IRRELEVANT_KEYS);
+        skip(options, &["keep_dropped_targets"]);
         for (key, supported) in FIXED_KEYS {
             if let Some((at, value)) = options.former_text(key)
                 && !value.eq_ignore_ascii_case(supported)
@@ -182,7 +181,8 @@ impl Defaults {
         Defaults {
             interval,
             timeout,
-            accept: http::read_accept(options).unwrap_or_else(|| self.accept.clone()),
+            accept: http::read_accept(options).or_else(|| self.accept.clone()),
+            histograms: self.histograms.overridden_by(options),
             body_bytes_max: limit_or(options.read("body_size_limit", parse_size), self.body_bytes_max),
             target_limit: limit(options, "target_limit", self.target_limit),
             limits,
@@ -190,7 +190,7 @@ impl Defaults {
     }
 }
 
-fn limit(options: &mut Options<'_, '_>, key: &'static str, default: usize) -> usize {
+pub(super) fn limit(options: &mut Options<'_, '_>, key: &'static str, default: usize) -> usize {
     limit_or(options.number(key, 0, u64::from(u32::MAX)), default)
 }
 
@@ -210,7 +210,7 @@ pub(super) fn skip(options: &mut Options<'_, '_>, keys: &[&'static str]) {
 }
 
 /// Takes the items of a list.
-fn list<'t>(options: &mut Options<'t, '_>, key: &'static str) -> &'t [Node] {
+pub(super) fn list<'t>(options: &mut Options<'t, '_>, key: &'static str) -> &'t [Node] {
     match options.node(key) {
         None => &[],
         Some(Node { content: Content::List(items), .. }) => items,
@@ -221,14 +221,15 @@ fn list<'t>(options: &mut Options<'t, '_>, key: &'static str) -> &'t [Node] {
     }
 }
 
-/// Reports the keys of a job that Prometheus has and Vigil lacks, so that they are not taken for typing errors.
-fn without_unsupported_keys(job: &Node, faults: &mut Vec<Fault>) -> Node {
-    let mut job = job.clone();
-    let Content::Map(entries) = &mut job.content else { return job };
+/// Reports the keys that Prometheus has and Vigil lacks, so that they are not taken for typing errors.
+pub(super) fn without_unsupported_keys(section: &Node, faults: &mut Vec<Fault>) -> Node {
+    let mut section = section.clone();
+    let Content::Map(entries) = &mut section.content else { return section };
     entries.retain(|entry| {
         let advice = match entry.key.as_str() {
-            "file_sd_configs" => return true,
-            key if key.ends_with("_sd_configs") => "use `static_configs` or `file_sd_configs`, or",
+            "file_sd_configs" | "http_sd_configs" | "dns_sd_configs" | "kubernetes_sd_configs" => return true,
+            key if key.ends_with("_sd_configs") => "use `file_sd_configs`, `http_sd_configs` or `dns_sd_configs`, or",
+            "kubeconfig_file" => "use `api_server` with `authorization` and `tls_config`, or",
             "oauth2" => "use `authorization` with a `credentials_file`, or",
             "proxy_url" | "no_proxy" | "proxy_from_environment" | "proxy_connect_header" | "http_headers" => {
                 "remove it, or"
@@ -240,7 +241,7 @@ fn without_unsupported_keys(job: &Node, faults: &mut Vec<Fault>) -> Node {
         faults.push(Fault { at: entry.at, message });
         false
     });
-    job
+    section
 }
 
 fn read_scheme(options: &mut Options<'_, '_>) -> String {

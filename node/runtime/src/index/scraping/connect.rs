@@ -9,6 +9,7 @@ use futures::stream::{FuturesUnordered, StreamExt};
 use rustix::io::Errno;
 use tokio::net::TcpStream;
 use tokio::sync::Semaphore;
+use vigil_uptime::{NetworkPolicy, Refused};
 
 use crate::base::task::blocking;
 
@@ -21,12 +22,46 @@ pub(super) enum ConnectError {
     Lookup(#[source] io::Error),
     #[error("cannot connect: {0}")]
     Connect(#[source] io::Error),
+    #[error("{}", describe(*.0))]
+    Refused(#[from] Refused),
 }
 
-/// Connects to the first address of the host that answers.
-pub(super) async fn connect(host: &str, port: u16, lookups: &Arc<Semaphore>) -> Result<TcpStream, ConnectError> {
-    let addresses = look_up(host, port, lookups).await.map_err(ConnectError::Lookup)?;
+/// The policy's own messages name the settings of uptime checks.
+fn describe(refused: Refused) -> String {
+    match refused {
+        Refused::NotAllowed(address) => format!("{address} is not in this node's `scrape.allow`"),
+        Refused::Denied(address) => format!("{address} is in this node's `scrape.deny`"),
+        Refused::Protected(address) => {
+            format!(
+                "{address} is a link-local or metadata address, which `scrape.allow` must list by a range of its own"
+            )
+        }
+        Refused::NoHost(_) => refused.to_string(),
+    }
+}
+
+/// Connects to the first address of the host that the policy permits and that answers.
+pub(super) async fn connect(
+    host: &str,
+    port: u16,
+    lookups: &Arc<Semaphore>,
+    policy: Option<&NetworkPolicy>,
+) -> Result<TcpStream, ConnectError> {
+    let mut addresses = look_up(host, port, lookups).await.map_err(ConnectError::Lookup)?;
+    if let Some(policy) = policy {
+        addresses = permitted(addresses, policy)?;
+    }
     connect_to_any(addresses).await.map_err(ConnectError::Connect)
+}
+
+/// Fails if the policy refuses all addresses.
+fn permitted(mut addresses: Vec<SocketAddr>, policy: &NetworkPolicy) -> Result<Vec<SocketAddr>, Refused> {
+    let first_refusal = addresses.iter().find_map(|address| policy.permit(address.ip()).err());
+    addresses.retain(|address| policy.permit(address.ip()).is_ok());
+    match first_refusal {
+        Some(refusal) if addresses.is_empty() => Err(refusal),
+        _ => Ok(addresses),
+    }
 }
 
 /// Connects to the first of these addresses that answers. If none does, an error that tells of the target is preferred

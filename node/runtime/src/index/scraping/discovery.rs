@@ -1,4 +1,4 @@
-//! Finds the targets of the jobs, in the settings and in the files of `file_sd_configs`.
+//! Finds the targets of the jobs, in the settings, in the files of `file_sd_configs`, and in their [`Sources`].
 
 use std::collections::BTreeMap;
 use std::io;
@@ -9,8 +9,11 @@ use vigil_metrics::scrape::{Job, Target, TargetGroup, read_target_file, shown_ad
 use vigil_model::tree::Fault;
 use vigil_promql::LabelSet;
 use vigil_settings::{ScrapeSettings, matching_files, read_scrape_file};
+use vigil_uptime::NetworkPolicy;
 
+use super::Context;
 use super::credentials::JobCredentials;
+use super::sources::Sources;
 use crate::base::limits::{SCRAPE_DROPPED_TARGETS_MAX, SCRAPE_TARGETS_MAX};
 use crate::base::os::files::FileVersion;
 
@@ -19,6 +22,19 @@ pub(super) struct Pool {
     pub(super) job: Job,
     pub(super) credentials: JobCredentials,
     pub(super) rounds_per_batch: u32,
+    /// Set if others than the node's operator can name the job's targets.
+    pub(super) networks: Option<NetworkPolicy>,
+}
+
+impl Pool {
+    fn new(job: &Job, settings: &ScrapeSettings) -> Pool {
+        Pool {
+            job: job.clone(),
+            credentials: JobCredentials::new(&job.http),
+            rounds_per_batch: settings.rounds_per_batch,
+            networks: if job.sources.is_empty() { None } else { Some(settings.networks.clone()) },
+        }
+    }
 }
 
 /// What a scraper has to do.
@@ -59,6 +75,8 @@ pub(super) struct Found {
 #[derive(Default)]
 pub(super) struct Discovery {
     settings: Arc<ScrapeSettings>,
+    pools: Vec<Arc<Pool>>,
+    sources: Sources,
     node_name: String,
     /// By the pattern in `files`.
     listings: BTreeMap<PathBuf, Listing>,
@@ -92,9 +110,16 @@ enum FileError {
 }
 
 impl Discovery {
-    /// Looks at the files again. Returns `None` if nothing has changed since the last call.
-    pub(super) fn refresh(&mut self, settings: Arc<ScrapeSettings>, node_name: String) -> Option<Found> {
-        let mut has_changed = !Arc::ptr_eq(&settings, &self.settings) || node_name != self.node_name;
+    /// Looks at the files and sources again. Returns `None` if nothing has changed since the last call.
+    pub(super) fn refresh(&mut self, settings: Arc<ScrapeSettings>, context: &Arc<Context>) -> Option<Found> {
+        let node_name = context.members.my_name();
+        let mut has_changed = node_name != self.node_name;
+        if !Arc::ptr_eq(&settings, &self.settings) {
+            self.pools = settings.jobs.iter().map(|job| Arc::new(Pool::new(job, &settings))).collect();
+            self.sources.follow(settings.jobs.iter().flat_map(|job| &job.sources), context);
+            has_changed = true;
+        }
+        has_changed |= self.sources.take_changes();
         let mut previous = std::mem::take(&mut self.listings);
         for pattern in settings.jobs.iter().flat_map(|job| &job.target_files) {
             if !self.listings.contains_key(pattern) {
@@ -114,21 +139,21 @@ impl Discovery {
             found.problems.extend(listing.problem.clone());
             found.problems.extend(listing.files.values().filter_map(|file| file.problem.clone()));
         }
-        for job in &self.settings.jobs {
-            self.find_in_job(job, &mut found);
+        found.problems.extend(self.sources.problems());
+        for pool in &self.pools {
+            self.find_in_job(pool, &mut found);
         }
         found
     }
 
-    fn find_in_job(&self, job: &Job, found: &mut Found) {
-        let credentials = JobCredentials::new(&job.http);
-        let pool = Arc::new(Pool { job: job.clone(), credentials, rounds_per_batch: self.settings.rounds_per_batch });
+    fn find_in_job(&self, pool: &Arc<Pool>, found: &mut Found) {
+        let job = &pool.job;
         let room = SCRAPE_TARGETS_MAX - found.active.len();
         let mut active = BTreeMap::new();
         let mut dropped = DroppedTargets { job: job.name.clone(), count: 0, first: Vec::new() };
         let mut invalid = Skipped::default();
         let mut surplus = Skipped::default();
-        for (address, group) in self.addresses(job) {
+        self.visit_addresses(job, |address, group| {
             let discovered = job.discover(address, group, &self.node_name);
             match discovered.target {
                 Ok(Some(_)) if active.len() == room => {
@@ -144,7 +169,7 @@ impl Discovery {
                 Ok(None) => dropped.add(discovered.labels),
                 Err(error) => invalid.add(address, error),
             }
-        }
+        });
         if active.len() > job.target_limit {
             active.values_mut().for_each(|assignment| assignment.exceeds_target_limit = true);
         }
@@ -153,10 +178,14 @@ impl Discovery {
         found.problems.extend([invalid, surplus].iter().filter_map(|skipped| skipped.problem(job)));
     }
 
-    fn addresses<'a>(&'a self, job: &'a Job) -> impl Iterator<Item = (&'a String, &'a TargetGroup)> {
+    fn visit_addresses(&self, job: &Job, mut visit: impl FnMut(&str, &TargetGroup)) {
+        let mut visit_group = |group: &TargetGroup| group.addresses.iter().for_each(|address| visit(address, group));
+        job.static_groups.iter().for_each(&mut visit_group);
         let files = job.target_files.iter().flat_map(|pattern| self.listings[pattern].files.values());
-        let groups = job.static_groups.iter().chain(files.flat_map(|file| &file.groups));
-        groups.flat_map(|group| group.addresses.iter().map(move |address| (address, group)))
+        files.flat_map(|file| &file.groups).for_each(&mut visit_group);
+        for source in &job.sources {
+            self.sources.visit_groups(source, &mut visit_group);
+        }
     }
 }
 

@@ -21,7 +21,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use url::{Position, Url};
-use vigil_metrics::exposition::Format;
+use vigil_metrics::exposition::ResponseFormat;
 use vigil_metrics::scrape::{Http, Target};
 use vigil_model::units::{duration_text, size_text};
 
@@ -32,7 +32,7 @@ use super::discovery::Pool;
 use crate::base::limits::{SCRAPE_REDIRECTS_MAX, SCRAPE_RESPONSES_BYTES_MAX};
 use crate::base::task::{TaskError, blocking};
 
-const USER_AGENT: &str = concat!("vigil/", env!("CARGO_PKG_VERSION"));
+pub(super) const USER_AGENT: &str = concat!("vigil/", env!("CARGO_PKG_VERSION"));
 /// Tells an exporter how much time it has.
 const TIMEOUT_HEADER: &str = "x-prometheus-scrape-timeout-seconds";
 
@@ -86,7 +86,7 @@ fn describe(error: &hyper::Error) -> String {
 
 /// A successful response, as it was received.
 pub(super) struct Fetched {
-    pub(super) format: Format,
+    pub(super) format: ResponseFormat,
     bytes: Vec<u8>,
     is_gzip: bool,
     /// Counts `bytes` against the node's limit.
@@ -155,7 +155,7 @@ impl Fetch<'_> {
             let authorization = blocking(move || pool.credentials.authorization()).await??;
             request.headers_mut().extend(authorization.map(|value| (header::AUTHORIZATION, value)));
         }
-        let stream = connect(host, port, &self.context.lookups).await?;
+        let stream = connect(host, port, &self.context.lookups, self.pool.networks.as_ref()).await?;
         if url.scheme() == "http" {
             return self.exchange(stream, request).await;
         }
@@ -179,15 +179,9 @@ impl Fetch<'_> {
     }
 
     async fn secure(&self, stream: TcpStream, server_name: &str) -> Result<TlsStream<TcpStream>, FetchError> {
-        let name = ServerName::try_from(server_name.to_owned()).map_err(|_| FetchError::ServerName)?;
         let pool = self.pool.clone();
         let config = blocking(move || pool.credentials.tls()).await??;
-        let stream = TlsConnector::from(config).connect(name, stream).await.map_err(FetchError::Tls)?;
-        let (_, session) = stream.get_ref();
-        if self.http().tls.requires_tls13 && session.protocol_version() != Some(rustls::ProtocolVersion::TLSv1_3) {
-            return Err(FetchError::TlsVersion);
-        }
-        Ok(stream)
+        start_tls(stream, server_name, config, self.http()).await
     }
 
     async fn exchange(
@@ -248,12 +242,27 @@ impl Fetch<'_> {
     }
 }
 
+pub(super) async fn start_tls(
+    stream: TcpStream,
+    server_name: &str,
+    config: Arc<rustls::ClientConfig>,
+    http: &Http,
+) -> Result<TlsStream<TcpStream>, FetchError> {
+    let name = ServerName::try_from(server_name.to_owned()).map_err(|_| FetchError::ServerName)?;
+    let stream = TlsConnector::from(config).connect(name, stream).await.map_err(FetchError::Tls)?;
+    let (_, session) = stream.get_ref();
+    if http.tls.requires_tls13 && session.protocol_version() != Some(rustls::ProtocolVersion::TLSv1_3) {
+        return Err(FetchError::TlsVersion);
+    }
+    Ok(stream)
+}
+
 /// A redirect takes the credentials only to the same server, or from HTTP to HTTPS on the same host.
-fn may_get_credentials(url: &Url, first: &Url) -> bool {
+pub(super) fn may_get_credentials(url: &Url, first: &Url) -> bool {
     let is_upgrade = first.scheme() == "http" && url.scheme() == "https" && url.host() == first.host();
     is_upgrade || url.origin() == first.origin()
 }
 
-fn header_text<'r>(response: &'r Response<Incoming>, name: &HeaderName) -> &'r str {
+pub(super) fn header_text<'r>(response: &'r Response<Incoming>, name: &HeaderName) -> &'r str {
     response.headers().get(name).map(HeaderValue::to_str).and_then(Result::ok).unwrap_or_default()
 }

@@ -97,6 +97,13 @@ fn show_discovered(labels: &LabelSet, pipeline: &Pipeline) -> LabelSet {
 }
 
 fn show_value(name: &str, value: &str) -> String {
+    if name == "__meta_url" {
+        return show_url(value);
+    }
+    show_parameter(name, value)
+}
+
+fn show_parameter(name: &str, value: &str) -> String {
     if names_a_secret(name) { MASK.to_owned() } else { scrub_secrets(value) }
 }
 
@@ -104,7 +111,7 @@ fn show_url(url: &str) -> String {
     let Some((base, query)) = url.split_once('?') else { return scrub_secrets(url) };
     let mut shown = url::form_urlencoded::Serializer::new(String::new());
     for (name, value) in url::form_urlencoded::parse(query.as_bytes()) {
-        shown.append_pair(&name, &show_value(&name, &value));
+        shown.append_pair(&name, &show_parameter(&name, &value));
     }
     format!("{}?{}", scrub_secrets(base), shown.finish())
 }

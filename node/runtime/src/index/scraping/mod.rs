@@ -1,6 +1,6 @@
 //! Scrapes the targets of the setting `scrape`.
 //!
-//! The [`Supervisor`] follows the settings and the files of targets, and runs one [`scraper::Scraper`] for each target.
+//! The [`Supervisor`] follows the settings and what they discover, and runs one [`scraper::Scraper`] for each target.
 //! `vigil_metrics::scrape` decides what a response means, and which member scrapes a target that several have.
 
 pub(crate) mod connect;
@@ -10,6 +10,7 @@ mod fetch;
 mod leases;
 mod listing;
 mod scraper;
+mod sources;
 mod state;
 mod supervisor;
 
@@ -155,7 +156,7 @@ impl Subsystem for Scraping {
         metrics.gauge("vigil_scrape_targets", "Targets in this node's settings.", status.targets);
         metrics.gauge("vigil_scrape_targets_standby", "Targets that this node leaves to another.", status.standby);
         metrics.gauge("vigil_scrape_targets_down", "Targets whose last scrape failed.", status.down);
-        let help = "Files and addresses that yield no targets because of an error.";
+        let help = "Files, servers and addresses that yield no targets because of an error.";
         metrics.gauge("vigil_scrape_discovery_problems", help, status.discovery_problems);
 
         let counts = &self.context.counts;

@@ -272,7 +272,7 @@ impl Scraper {
                 Some(ShownError { message: refusal.message, names_series: true })
             }
             Err(refusal) => {
-                self.context.counts.lost_samples.fetch_add(samples.floats.len() as u64, Ordering::Relaxed);
+                self.context.counts.lost_samples.fetch_add(samples.counts().samples() as u64, Ordering::Relaxed);
                 tracing::debug!(id = %self.target().id, %refusal, "cannot store scraped samples");
                 Some(not_stored(refusal))
             }

@@ -15,7 +15,7 @@ pub(super) struct Overview {
     /// Sorted by job and URL.
     pub(super) active: Vec<TrackedTarget>,
     pub(super) dropped: Vec<DroppedTargets>,
-    /// One sentence for each file or job that has an error.
+    /// One sentence for each file, source or job that has an error.
     pub(super) problems: Vec<String>,
 }
 

@@ -1,8 +1,8 @@
-//! Starts, updates and ends the scrapers when the settings or the files of targets change.
+//! Starts, updates and ends the scrapers when the settings or the discovered targets change.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -16,8 +16,11 @@ use super::state::{Overview, TargetState, TrackedTarget};
 use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Worker};
 
-/// How often the files of targets are checked for changes.
+/// How often the files and sources of targets are checked for changes.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// A large cluster changes all the time. Pausing this many times as long as an update took leaves the core to others.
+const PAUSE_PER_UPDATE: u32 = 10;
+const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 pub(super) struct Supervisor {
     context: Arc<Context>,
@@ -38,12 +41,17 @@ impl Worker for Supervisor {
         while self.tasks.try_join_next().is_some() {}
         let discovery = self.discovery.clone();
         let settings = self.settings.borrow_and_update().clone();
-        let has_files = settings.jobs.iter().any(|job| !job.target_files.is_empty());
-        let node_name = self.context.members.my_name();
-        if let Some(found) = blocking(move || discovery.lock().refresh(settings, node_name)).await? {
+        let is_static = settings.jobs.iter().all(|job| job.target_files.is_empty() && job.sources.is_empty());
+        let context = self.context.clone();
+        let begun = Instant::now();
+        if let Some(found) = blocking(move || discovery.lock().refresh(settings, &context)).await? {
             self.apply(found);
         }
-        Ok(if has_files { Next::Poll(POLL_INTERVAL) } else { Next::OnChange })
+        if is_static {
+            return Ok(Next::OnChange);
+        }
+        let pause = (begun.elapsed() * PAUSE_PER_UPDATE).min(PAUSE_MAX);
+        Ok(if pause > POLL_INTERVAL { Next::OnChangeOrAfter(pause) } else { Next::Poll(POLL_INTERVAL) })
     }
 
     async fn interruption(&mut self) {
