@@ -1,5 +1,6 @@
 //! Tests of scraping, with real nodes and exporters inside the test, and of the input `host`.
 
+mod backfill;
 mod discovery;
 mod exporter;
 mod host;

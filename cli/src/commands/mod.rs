@@ -7,6 +7,7 @@ mod archive;
 mod ask;
 mod assets;
 mod audit;
+mod backfill;
 mod backup;
 mod bench;
 mod cardinality;
@@ -116,6 +117,8 @@ pub(crate) enum Command {
     Cardinality(cardinality::CardinalityArgs),
     /// List the targets whose metrics the node scrapes
     Targets(targets::TargetsArgs),
+    /// Import the history of a running Prometheus or VictoriaMetrics
+    Backfill(backfill::BackfillArgs),
     /// List the node's plugins, or test one on sample events
     Plugin(plugin::PluginArgs),
     /// Show a trace as a waterfall
@@ -267,6 +270,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Exit, Failure> 
         Command::Promql(args) => promql::run(context, &args),
         Command::Cardinality(args) => cardinality::run(context, &args),
         Command::Targets(args) => targets::run(context, &args),
+        Command::Backfill(args) => backfill::run(context, &args),
         Command::Plugin(args) => plugin::run(context, &args),
         Command::Traces(args) => traces::run(context, args),
         Command::Explain(args) => explain::run(context, &args),

@@ -49,6 +49,7 @@ fn top_level_help_shows_examples_first() {
           promql         Query metrics with PromQL
           cardinality    Show which metrics and labels have the most series
           targets        List the targets whose metrics the node scrapes
+          backfill       Import the history of a running Prometheus or VictoriaMetrics
           plugin         List the node's plugins, or test one on sample events
           trace          Show a trace as a waterfall
           traces         Find traces with TraceQL

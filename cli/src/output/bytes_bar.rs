@@ -27,7 +27,11 @@ impl BytesBar {
 
     /// Reports that `done` of `total` bytes are complete.
     pub(crate) fn at(&mut self, done: u64, total: u64) {
-        let text = format!("{} of {}", size_round(done), size_round(total));
+        self.show(done, total, format!("{} of {}", size_round(done), size_round(total)));
+    }
+
+    /// Like [`BytesBar::at`], in any unit and with the caller's text.
+    pub(crate) fn show(&mut self, done: u64, total: u64, text: String) {
         if !self.bar.is_hidden() {
             self.bar.set_length(total);
             self.bar.set_position(done);
