@@ -2,7 +2,9 @@
 
 mod cluster;
 mod commands;
+mod downsampling;
 mod erasure;
+mod histories;
 mod lifecycle;
 mod otlp;
 mod query_api;

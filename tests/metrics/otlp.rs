@@ -1,10 +1,11 @@
 //! Tests of OpenTelemetry's metrics in JSON. The tests of clients send protobuf with the real SDK.
 
 use serde_json::{Value, json};
-use vigil_tests::{Answer, Client};
+use vigil_tests::{Answer, Client, Cluster};
 
 use crate::{NOON, Node};
 
+const UNSPECIFIED: u8 = 0;
 const CUMULATIVE: u8 = 2;
 const DELTA: u8 = 1;
 
@@ -14,8 +15,12 @@ fn counter(name: &str, temporality: u8) -> Value {
 }
 
 fn export(client: &Client, path: &str, metrics: &[Value]) -> Answer {
+    export_from("web-1", client, path, metrics)
+}
+
+fn export_from(host: &str, client: &Client, path: &str, metrics: &[Value]) -> Answer {
     let attribute = |key: &str, value: &str| json!({"key": key, "value": {"stringValue": value}});
-    let resource = json!({"attributes": [attribute("service.name", "shop"), attribute("host.name", "web-1")]});
+    let resource = json!({"attributes": [attribute("service.name", "shop"), attribute("host.name", host)]});
     let body = json!({"resourceMetrics": [{"resource": resource, "scopeMetrics": [{"metrics": metrics}]}]});
     client.post(path, &[("content-type", "application/json")], body.to_string().as_bytes()).expect("reachable")
 }
@@ -37,15 +42,15 @@ fn every_path_stores_series_with_translated_names() {
 }
 
 #[test]
-fn deltas_are_refused_with_advice_and_the_other_points_are_stored() {
+fn invalid_points_are_refused_and_the_others_are_stored() {
     let node = Node::start("");
     let client = node.client();
-    let partial = export(&client, "/v1/metrics", &[counter("jobs", DELTA), counter("orders", CUMULATIVE)]);
+    let partial = export(&client, "/v1/metrics", &[counter("jobs", UNSPECIFIED), counter("orders", CUMULATIVE)]);
     assert_eq!((partial.status, &partial.json()["partialSuccess"]["rejectedDataPoints"]), (200, &json!("1")));
-    assert!(partial.text.contains("jobs") && partial.text.contains("deltatocumulative"), "{}", partial.text);
+    assert!(partial.text.contains("jobs") && partial.text.contains("temporality"), "{}", partial.text);
     assert_eq!(client.promql_at(r#"{__name__=~".+_total"}"#, NOON), [r#"orders_total{job="shop"} 3"#]);
 
-    let refused = export(&client, "/v1/metrics", &[counter("jobs", DELTA)]);
+    let refused = export(&client, "/v1/metrics", &[counter("jobs", UNSPECIFIED)]);
     assert_eq!((refused.status, &refused.json()["code"]), (400, &json!(3)), "{}", refused.text);
 }
 
@@ -53,4 +58,52 @@ fn deltas_are_refused_with_advice_and_the_other_points_are_stored() {
 fn closing_the_source_refuses_metrics_too() {
     let node = Node::start("sources: {otlp: {enabled: false}}");
     assert_eq!(export(&node.client(), "/v1/metrics", &[counter("orders", CUMULATIVE)]).status, 403);
+}
+
+/// Sends the orders of a host between two seconds after noon.
+fn send_orders(client: &Client, host: &str, temporality: u8, seconds: [i64; 2], orders: i64) {
+    let [start, end] = seconds.map(|second| ((NOON + second * 1_000) * 1_000_000).to_string());
+    let mut metric = counter("orders", temporality);
+    metric["sum"]["dataPoints"][0] = json!({"startTimeUnixNano": start, "timeUnixNano": end, "asInt": orders});
+    assert_eq!(export_from(host, client, "/v1/metrics", &[metric]).text, "{}");
+}
+
+#[test]
+fn deltas_add_up_across_nodes_and_a_repeated_one_counts_once() {
+    let cluster = Cluster::asking_members(&[("one", ""), ("two", ""), ("edge", "profile: edge\n")]);
+    for (turn, minute) in (0..20).chain([3, 18, 60]).enumerate() {
+        send_orders(&cluster.sites[turn % 2].client(), "web-1", DELTA, [minute * 60, minute * 60 + 60], 240);
+    }
+    cluster.wait_same_headers();
+    for site in &cluster.sites {
+        let at = |query: &str, second: i64| site.client().promql_at(&format!("sum({query})"), NOON + second * 1_000);
+        assert_eq!(at("orders_total", 1_200), ["{} 4800"]);
+        assert_eq!(at("round(rate(orders_total[90s]), 0.001)", 1_225), ["{} 4"]);
+        assert_eq!(at("increase(orders_total[1d])", 7_200), ["{} 5040"]);
+        assert_eq!(at("increase(orders_total[10m])", 3_900), ["{} 240"], "a single delta after a pause");
+    }
+}
+
+#[test]
+fn senders_that_differ_only_in_their_resource_stay_apart() {
+    for (settings, label) in [("", "vigil_resource"), ("metrics: {resource_labels: [host.name]}", "host_name")] {
+        let node = Node::start(settings);
+        let client = node.client();
+        for second in (0..=600).step_by(30) {
+            send_orders(&client, "web-1", CUMULATIVE, [-9_000, second], 5_000_000 + 3 * second);
+            send_orders(&client, "web-2", CUMULATIVE, [-1_000, second + 7], 1_000 + second);
+        }
+        let at = |query: &str| client.promql_at(query, NOON + 610_000);
+        assert_eq!(at("round(sum(rate(orders_total[5m])), 0.001)"), ["{} 4"]);
+        assert_eq!(at(&format!("count(count by ({label}) (orders_total))")), ["{} 2"]);
+    }
+}
+
+#[test]
+fn a_sender_that_moves_to_another_host_keeps_its_series() {
+    let node = Node::start("");
+    let client = node.client();
+    send_orders(&client, "web-1", CUMULATIVE, [0, 60], 7);
+    send_orders(&client, "web-2", CUMULATIVE, [70, 130], 2);
+    assert_eq!(client.promql_at("orders_total", NOON + 140_000), [r#"orders_total{job="shop"} 2"#]);
 }

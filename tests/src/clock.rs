@@ -42,7 +42,8 @@ impl TestClock {
         SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970") + offset
     }
 
-    pub(crate) fn arguments(&self) -> [String; 2] {
+    /// Returns the arguments with which a node uses this clock.
+    pub fn arguments(&self) -> [String; 2] {
         ["--test-clock".to_owned(), self.file.path().display().to_string()]
     }
 }

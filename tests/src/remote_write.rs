@@ -62,7 +62,7 @@ impl Series {
     fn encode(&self, exemplar_field: u64, labels: &mut impl FnMut(&[(String, String)]) -> Vec<u8>) -> Vec<u8> {
         let mut fields = labels(&self.labels);
         for (time, value) in &self.samples {
-            fields.extend(bytes_field(2, &[double_field(1, *value), integer_field(2, *time)].concat()));
+            put_sample(&mut fields, *time, *value);
         }
         for exemplar in &self.exemplars {
             let parts = [labels(&exemplar.labels), double_field(2, exemplar.value), integer_field(3, exemplar.time)];
@@ -72,10 +72,23 @@ impl Series {
     }
 }
 
+/// Appends the field of a sample without allocating, because years of samples pass through here.
+fn put_sample(out: &mut Vec<u8>, time: i64, value: f64) {
+    const SAMPLE_TAG: u8 = 0x12;
+    const VALUE_TAG: u8 = 0x09;
+    const TIME_TAG: u8 = 0x10;
+    let start = out.len();
+    out.extend_from_slice(&[SAMPLE_TAG, 0, VALUE_TAG]);
+    out.extend_from_slice(&value.to_le_bytes());
+    out.push(TIME_TAG);
+    vigil_model::put_varint(out, time.cast_unsigned());
+    out[start + 1] = (out.len() - start - 2) as u8;
+}
+
 /// Returns the compressed body of a request of version 1.0.
 pub fn v1_body(series: &[Series]) -> Vec<u8> {
-    let request: Vec<u8> = series.iter().flat_map(|series| bytes_field(1, &series.encode(3, &mut v1_labels))).collect();
-    compressed(&request)
+    let fields: Vec<Vec<u8>> = series.iter().map(|series| bytes_field(1, &series.encode(3, &mut v1_labels))).collect();
+    compressed(&fields.concat())
 }
 
 fn v1_labels(labels: &[(String, String)]) -> Vec<u8> {

@@ -191,8 +191,8 @@ pub use rebuild::{RebuildRequest, RebuildStage, RebuildStatus};
 pub use replication::ReplicationBackend;
 pub use report::{Report, ReportBackend, ReportItem, ReportMeasure, ReportSection, RuleWithoutData};
 pub use retention::{
-    ClassRetention, Expiring, HoldOrder, HoldRequest, HoldStatus, KeepStatus, Protected, RetentionBackend,
-    RetentionStatus,
+    ClassRetention, DownsampleStatus, Expiring, HoldOrder, HoldRequest, HoldStatus, KeepStatus, Protected,
+    RetentionBackend, RetentionStatus,
 };
 pub use rules::{
     RuleActivation, RuleBackend, RuleDetails, RuleEdit, RuleEnable, RuleFault, RuleList, RuleOutcome, RuleState,

@@ -98,6 +98,9 @@ pub struct HoldStatus {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[schemars(rename = "Retention")]
 pub struct RetentionStatus {
+    /// The rule for downsampling metrics, if there is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub downsample: Option<DownsampleStatus>,
     /// Retention status of each class.
     pub classes: Vec<ClassRetention>,
     /// Rules that keep some events longer.
@@ -169,6 +172,15 @@ pub struct KeepStatus {
     pub filter: String,
     /// How long they are kept, in seconds.
     pub age_s: u64,
+}
+
+/// The rule that replaces old samples of metrics with one for each interval.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
+pub struct DownsampleStatus {
+    /// How long raw samples stay, in seconds.
+    pub after_s: u64,
+    /// The interval in seconds.
+    pub interval_s: u64,
 }
 
 impl HoldRequest {

@@ -11,6 +11,9 @@ use crate::Boxed;
 pub trait SeriesBackend: Send + Sync {
     /// Resolves when the accepted samples are committed. After an error some may be, and sending all again is harmless.
     fn write_samples(&self, samples: Samples) -> Boxed<'_, Result<WriteReport, Refusal>>;
+
+    /// Returns the attributes of OpenTelemetry's resources that become labels.
+    fn resource_labels(&self) -> Vec<String>;
 }
 
 /// State of a node's metrics.

@@ -56,6 +56,10 @@ impl SampleIntake {
         Ok(SampleIntake { app: Arc::clone(app), decoder_config, _place: app.ingest_place()? })
     }
 
+    pub(super) fn resource_labels(&self) -> Vec<String> {
+        self.app.backend.series().resource_labels()
+    }
+
     /// Decodes a decompressed body, and waits until its accepted samples are committed.
     pub(super) async fn store<T: Send + 'static>(
         self,

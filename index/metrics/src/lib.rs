@@ -9,6 +9,7 @@ pub mod format;
 pub mod index;
 mod key;
 pub mod limits;
+mod origin;
 pub mod otlp;
 pub mod push;
 pub mod query;

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use vigil_model::limits::RECORD_BYTES_MAX;
 
 pub(crate) const HOUR_MS: i64 = 3_600_000;
+pub(crate) const DAY_MS: i64 = 24 * HOUR_MS;
 
 /// The times of samples: those that a record's time can hold.
 pub const TIMES: RangeInclusive<i64> = -9_200_000_000_000..=9_200_000_000_000;
@@ -14,6 +15,10 @@ pub const BATCH_SPAN_MS: i64 = 60_000;
 pub(crate) const BATCH_BYTES: usize = 48 * 1024;
 /// Rows that a writer puts in one batch.
 pub(crate) const BATCH_ROWS_MAX: usize = 8_192;
+/// Rows of a chunk.
+pub(crate) const CHUNK_ROWS_MAX: usize = 1_024;
+/// Rows of all chunks in one record. Regular samples take no bytes, so the size of a record does not bound them.
+pub(crate) const CHUNKED_ROWS_MAX: usize = 65_536;
 /// Bytes of one native histogram or exemplar: about 10,000 buckets.
 pub(crate) const ROW_BYTES_MAX: usize = 64 * 1024;
 /// Bytes of a text of metadata. The rest is cut off.

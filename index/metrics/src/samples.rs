@@ -14,11 +14,23 @@ pub struct Samples {
     pub(crate) keys: Vec<u8>,
     /// Where each key ends in `keys`.
     pub(crate) key_ends: Vec<usize>,
+    /// By series, if they come from OpenTelemetry. It may end early.
+    pub(crate) senders: Vec<Sender>,
+    /// The attributes of OpenTelemetry's resources that are not labels.
+    pub(crate) resources: Vec<LabelSet>,
     /// Floats and stale markers.
     pub floats: Vec<Point<f64>>,
     pub histograms: Vec<Point<Histogram>>,
     pub exemplars: Vec<(SeriesIndex, Exemplar)>,
     pub metadata: Vec<Metadata>,
+}
+
+/// What OpenTelemetry says about a series besides its labels.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Sender {
+    /// A position in [`Samples::resources`].
+    pub(crate) resource: Option<usize>,
+    pub(crate) is_delta: bool,
 }
 
 /// The position of a series in its [`Samples`].
@@ -46,11 +58,15 @@ pub struct Exemplar {
 impl Exemplar {
     /// Estimates its memory, including that of its labels.
     pub(crate) fn memory_bytes(&self) -> usize {
-        /// The size of a node of a `BTreeMap` of strings, which holds six to eleven labels.
-        const NODE_BYTES: usize = 544;
-        let text_bytes: usize = self.labels.iter().map(|(name, value)| name.len() + value.len()).sum();
-        size_of::<Exemplar>() + self.labels.len().div_ceil(6) * NODE_BYTES + text_bytes
+        size_of::<Exemplar>() + memory_of_labels(&self.labels)
     }
+}
+
+pub(crate) fn memory_of_labels(labels: &LabelSet) -> usize {
+    /// The size of a node of a `BTreeMap` of strings, which holds six to eleven labels.
+    const NODE_BYTES: usize = 544;
+    let text_bytes: usize = labels.iter().map(|(name, value)| name.len() + value.len()).sum();
+    labels.len().div_ceil(6) * NODE_BYTES + text_bytes
 }
 
 /// The description of a family of metrics. A text that is unknown is empty.

@@ -50,6 +50,9 @@ pub enum Notice {
     HistogramsIgnored,
     CustomBucketsMerged,
     NanObservations,
+    Downsampled,
+    TotalOfDeltas,
+    ToldApart,
 }
 
 impl Notice {
@@ -72,7 +75,10 @@ impl Notice {
             | Notice::UndefinedOperation
             | Notice::HistogramsIgnored
             | Notice::CustomBucketsMerged
-            | Notice::NanObservations => Level::Info,
+            | Notice::NanObservations
+            | Notice::Downsampled
+            | Notice::TotalOfDeltas
+            | Notice::ToldApart => Level::Info,
         }
     }
 
@@ -96,6 +102,11 @@ impl Notice {
             Notice::HistogramsIgnored => "histograms are ignored because this works on floats only",
             Notice::CustomBucketsMerged => "histograms with different custom buckets were reduced to common bounds",
             Notice::NanObservations => "the histogram has observed NaN, which counts as above all buckets",
+            Notice::Downsampled => "this is an estimate, because the samples of these times are downsampled",
+            Notice::TotalOfDeltas => "this metric is sent as deltas, so its value is their sum since midnight UTC",
+            Notice::ToldApart => {
+                "several senders use the same labels, and are told apart by `vigil_resource`; see metrics.resource_labels"
+            }
         }
     }
 }

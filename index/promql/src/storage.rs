@@ -3,7 +3,7 @@
 use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 
-use crate::{Histogram, Label, LabelMatcher};
+use crate::{Demand, Histogram, Label, LabelMatcher, Provenance};
 
 /// The float that marks the end of a series, also of a series of histograms.
 pub const STALE: f64 = f64::from_bits(0x7ff0_0000_0000_0002);
@@ -39,6 +39,14 @@ pub struct Selection<'a> {
     pub start: i64,
     /// The latest time, inclusive.
     pub end: i64,
+    pub demand: Demand,
+}
+
+impl<'a> Selection<'a> {
+    /// Selects the samples themselves.
+    pub const fn new(matchers: &'a [LabelMatcher], start: i64, end: i64) -> Selection<'a> {
+        Selection { matchers, start, end, demand: Demand::SAMPLES }
+    }
 }
 
 /// The samples of one series. It may include samples outside the selected times, so chunks need no trimming.
@@ -50,6 +58,24 @@ pub struct Run<'a> {
     pub floats: Column<'a, f64>,
     /// Native histograms. None has the time of a float.
     pub histograms: Column<'a, Arc<Histogram>>,
+    pub provenance: Provenance<'a>,
+}
+
+impl<'a> Run<'a> {
+    /// Returns a run of samples as they were written.
+    pub fn new(labels: &'a [Label<'a>], floats: Column<'a, f64>, histograms: Column<'a, Arc<Histogram>>) -> Run<'a> {
+        Run { labels, floats, histograms, provenance: Provenance::default() }
+    }
+
+    /// Returns the samples that a selection needs, if there are any.
+    pub fn selected(self, selection: &Selection<'_>) -> Option<Run<'a>> {
+        let margin = self.provenance.margin(selection.demand);
+        let start = selection.start.saturating_sub(margin);
+        let end = selection.end.saturating_add(margin);
+        let floats = self.floats.between(start, end);
+        let histograms = self.histograms.between(start, end);
+        (!floats.is_empty() || !histograms.is_empty()).then_some(Run { floats, histograms, ..self })
+    }
 }
 
 /// Samples of one type, in strictly ascending order of time.

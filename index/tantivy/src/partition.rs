@@ -9,7 +9,7 @@ use tantivy::directory::error::{OpenDirectoryError, OpenReadError};
 use tantivy::index::SegmentComponent;
 use tantivy::store::Compressor;
 use tantivy::{Index, IndexMeta, IndexSettings, TantivyError};
-use vigil_model::Timestamp;
+use vigil_model::{Class, Timestamp};
 use vigil_query::TimeRange;
 
 use crate::paged::Pager;
@@ -35,6 +35,11 @@ pub(crate) enum PartitionId {
 pub struct PartitionName(pub(crate) PartitionId);
 
 impl PartitionName {
+    /// Returns the partition that may hold rows of a class whatever their times, if there is one.
+    pub fn of_any_time(class: Class) -> Option<PartitionName> {
+        (class == Class::Metrics).then_some(PartitionName(PartitionId::Odd))
+    }
+
     /// Returns the partition of an event at `time` in a block sealed at `sealed`.
     pub fn of(time: Timestamp, sealed: Timestamp) -> PartitionName {
         PartitionName(Place::of(time, sealed).partition)

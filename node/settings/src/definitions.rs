@@ -576,6 +576,12 @@ pub const SETTINGS: &[Setting] = &[
         help: "Labels that tell apart several senders of the same series. They are removed, and queries see one series.",
     },
     Setting {
+        path: "metrics.resource_labels",
+        kind: Kind::Names("none", 32),
+        default: "none",
+        help: "Attributes of OpenTelemetry resources, such as k8s.pod.name, that become labels of every series.",
+    },
+    Setting {
         path: "checks.allow",
         kind: Kind::Ranges(256),
         default: "none",

@@ -236,6 +236,7 @@ fn metrics(at: &At<'_>) -> WriterSettings {
         labels_max: count("metrics.max_labels"),
         label_name_bytes_max: count("metrics.max_label_name"),
         label_value_bytes_max: count("metrics.max_label_value"),
+        resource_labels: list_of(at("metrics.resource_labels")).unwrap_or_default(),
         replica_labels: list_of(at("metrics.replica_labels")).unwrap_or_default(),
     }
 }

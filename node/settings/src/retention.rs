@@ -10,7 +10,7 @@ use vigil_query::common::SITE_WARNING;
 
 use super::problem::{Place, with_hint};
 use crate::ambiguous_age::{AmbiguousAge, NEVER};
-use crate::retention_rules::{ClassRule, FreeDisk, KeepRule, Rules};
+use crate::retention_rules::{ClassRule, DownsampleRule, FreeDisk, KeepRule, Rules};
 use crate::value_error::ValueError;
 
 /// Maximum number of `keep` rules.
@@ -23,10 +23,13 @@ const AGE_MIN: Duration = Duration::from_secs(1);
 const AGE_USUAL: Duration = Duration::from_secs(86_400);
 /// Maximum age: two hundred years.
 const AGE_MAX: Duration = Duration::from_secs(200 * 365 * 86_400);
+const DOWNSAMPLE_INTERVAL: Duration = Duration::from_secs(5 * 60);
 /// Maximum value of `free_disk`, in percent.
 const PERCENT_MAX: u8 = 90;
 
 const CLASS_KEYS: [&str; 2] = ["age", "size"];
+const METRICS_KEYS: [&str; 3] = ["age", "size", "downsample"];
+const DOWNSAMPLE_KEYS: [&str; 2] = ["after", "interval"];
 const KEEP_KEYS: [&str; 3] = ["where", "age", "name"];
 
 /// Messages with their positions in the file.
@@ -68,7 +71,7 @@ impl Reader {
                 (_, Some(Class::Control)) => {
                     self.fault(entry.at, "control records never expire: they hold membership and access rights")
                 }
-                (_, Some(class)) => drop(rules.classes.insert(class, self.class(&entry))),
+                (_, Some(class)) => self.class(class, &entry, &mut rules),
                 (key, _) => {
                     let known: Vec<String> = keys();
                     let known: Vec<&str> = known.iter().map(String::as_str).collect();
@@ -83,10 +86,20 @@ impl Reader {
         rules
     }
 
-    fn class(&mut self, entry: &Entry) -> ClassRule {
+    fn class(&mut self, class: Class, entry: &Entry, rules: &mut Rules) {
+        let mut downsample = None;
         let mut rule = ClassRule::default();
         let mut is_ambiguous = false;
         for part in self.entries(&entry.value, "`age`, `size` or both") {
+            if class == Class::Metrics && part.key == "downsample" {
+                downsample = self.downsample(&part);
+                continue;
+            }
+            let known: &[&str] = if class == Class::Metrics { &METRICS_KEYS } else { &CLASS_KEYS };
+            if !known.contains(&part.key.as_str()) {
+                self.unknown(&part, &part.key, known);
+                continue;
+            }
             let Some(text) = self.text(&part) else { continue };
             match part.key.as_str() {
                 "age" if is_ambiguous_duration(&text) => {
@@ -102,14 +115,43 @@ impl Reader {
                             .push((part.value.at, format!("`retention`: `{}: {{age: {text}}}`: {why}", entry.key)));
                     }
                 }
-                "size" => rule.size = self.read(&part, parse_size(&text)),
-                key => self.unknown(&part, key, &CLASS_KEYS),
+                _ => rule.size = self.read(&part, parse_size(&text)),
             }
         }
-        if rule == ClassRule::default() && !is_ambiguous && self.faults.is_empty() {
+        if rule == ClassRule::default() && downsample.is_none() && !is_ambiguous && self.faults.is_empty() {
             self.fault(entry.at, format!("`{}` needs an `age` or a `size`; leave it out to keep all", entry.key));
         }
-        rule
+        if downsample.zip(rule.age).is_some_and(|(downsample, age)| age <= downsample.after) {
+            self.fault(
+                entry.at,
+                "`age` also deletes downsampled samples, so it must be longer than `downsample.after`",
+            );
+        }
+        rules.classes.insert(class, rule);
+        rules.downsample = rules.downsample.or(downsample);
+    }
+
+    fn downsample(&mut self, entry: &Entry) -> Option<DownsampleRule> {
+        let mut after = None;
+        let mut interval = Some(DOWNSAMPLE_INTERVAL);
+        for part in self.entries(&entry.value, "`{after: 30d, interval: 5m}`") {
+            let Some(text) = self.text(&part) else { continue };
+            match part.key.as_str() {
+                "after" if is_ambiguous_duration(&text) => {
+                    self.fault(
+                        part.value.at,
+                        format!("`after`: `{text}` could mean minutes or months; write days: 180d"),
+                    );
+                }
+                "after" => after = self.read(&part, age(&text)),
+                "interval" => interval = self.read(&part, downsample_interval(&text)),
+                key => self.unknown(&part, key, &DOWNSAMPLE_KEYS),
+            }
+        }
+        if after.is_none() && self.faults.is_empty() {
+            self.fault(entry.at, "`downsample` needs `after`, the time for which raw samples stay");
+        }
+        Some(DownsampleRule { after: after?, interval: interval? })
     }
 
     fn grace(&mut self, entry: &Entry) -> Option<Duration> {
@@ -210,6 +252,15 @@ fn age(text: &str) -> Result<Duration, ValueError> {
         return Err(ValueError::mismatch(text, "between one second and 200 years"));
     }
     Ok(age)
+}
+
+fn downsample_interval(text: &str) -> Result<Duration, ValueError> {
+    let interval = parse_duration(text).map_err(ValueError::unparsable)?;
+    let mut divisors = (1..=60).filter(|minutes| 60 % minutes == 0);
+    if !divisors.any(|minutes| interval == Duration::from_secs(minutes * 60)) {
+        return Err(ValueError::mismatch(text, "a number of minutes that divides an hour, such as 1m, 5m, 15m or 1h"));
+    }
+    Ok(interval)
 }
 
 fn free(text: &str) -> Result<FreeDisk, ValueError> {

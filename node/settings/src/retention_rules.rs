@@ -12,6 +12,8 @@ use crate::AmbiguousAge;
 pub struct Rules {
     /// Rules by class. A class without a rule is kept forever.
     pub classes: BTreeMap<Class, ClassRule>,
+    /// The part `downsample` of the rule for metrics.
+    pub downsample: Option<DownsampleRule>,
     /// Rules that keep some events longer.
     pub keep: Vec<KeepRule>,
     /// Minimum free disk space, below which the oldest events are deleted early.
@@ -27,14 +29,14 @@ pub struct Rules {
 /// Nodes store a hash of this text, and begin a grace period when it changes. So it has only what decides deletions.
 impl std::fmt::Debug for Rules {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Rules { classes, keep, free_disk, grace, dry_run, ambiguous: _ } = self;
-        f.debug_struct("Rules")
-            .field("classes", classes)
-            .field("keep", keep)
-            .field("free_disk", free_disk)
-            .field("grace", grace)
-            .field("dry_run", dry_run)
-            .finish()
+        let Rules { classes, downsample, keep, free_disk, grace, dry_run, ambiguous: _ } = self;
+        let mut text = f.debug_struct("Rules");
+        text.field("classes", classes).field("keep", keep).field("free_disk", free_disk);
+        text.field("grace", grace).field("dry_run", dry_run);
+        if let Some(rule) = downsample {
+            text.field("downsample", rule);
+        }
+        text.finish()
     }
 }
 
@@ -48,6 +50,15 @@ pub struct ClassRule {
     pub age: Option<Duration>,
     /// Maximum total size of the class, in bytes as ingested.
     pub size: Option<u64>,
+}
+
+/// Replaces old samples with one for each interval.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DownsampleRule {
+    /// How long raw samples stay after their arrival.
+    pub after: Duration,
+    /// It divides an hour.
+    pub interval: Duration,
 }
 
 /// Keeps matching events until they reach an age.
@@ -84,7 +95,7 @@ impl Rules {
     /// Returns a copy without age and size limits, so that only the authors' marks and a full disk delete anything.
     pub fn paused(&self) -> Rules {
         let classes = self.classes.keys().map(|class| (*class, ClassRule::default())).collect();
-        Rules { classes, ..self.clone() }
+        Rules { classes, downsample: None, ..self.clone() }
     }
 
     /// Returns whether these rules never delete anything.

@@ -32,18 +32,20 @@ Usage: cargo xtask bench NAME [--json FILE] [--data FILE | --lines DIR] [--event
                `metrics`: a folder with node-exporter-linux.prom and online-boutique-pods.tar.zst
   --prometheus PROGRAM, --victoriametrics PROGRAM
                `metrics`: programs to start for the same samples and queries
-  --loads LIST `metrics`: some of base, tenfold and million, separated by commas [default: all three]
+  --loads LIST `metrics`: some of base, tenfold, million, scraping, months, year and graph, separated by commas
 
 `search` takes a few minutes and prints a table. It loads log lines of 250 bytes from eight programs and 200 hosts,
 restarts to merge them, and restarts to query them; then it does the same with VictoriaLogs. A query's time is the
 median of seven runs; the JSON also has the first run. Where the two systems find different counts, both are shown.
 That is expected for distinct values, which Vigil estimates, and with --data, since the questions are about log lines.
 
-`metrics` takes about five minutes and prints a table. It sends the same requests of
+`metrics` takes about half an hour and prints a table. It sends the same requests of
 remote write 1.0 to each system: half an hour of scrapes of 4 hosts (base) and of 40 (tenfold), and four scrapes of a
 million series. The series are those of collector/fixtures/e2e-output.txt in prometheus/node_exporter. A quarter of them
 change at every scrape, following the curves of rca_data/2022-08-22/metric/*_metric.csv in IntelligentDDS/Nezha, which
 the archive must contain. The benchmark fails if Vigil's answer to a query differs from that of Prometheus.
+`scraping` lets the systems scrape 200 targets of 100 series for five minutes. `months` sends 60 days of 200 series hour
+by hour. `year` imports a year of 100 series, and `graph` one of 1,000, with a rule for downsampling.
 
 `traces` sends ten million spans, or --events, as OTLP in protobuf. It repeats the traces of --data, a file with one OTLP
 request in JSON on each line, or generated ones. After a restart it looks up 200 traces, and maps a million spans.

@@ -82,7 +82,7 @@ pub(crate) fn otlp(body: &[u8]) {
 
 pub(crate) fn otlp_metrics(body: &[u8]) {
     for encoding in ENCODINGS {
-        let _ = vigil_metrics::otlp::decode(encoding, body, &mut |_| true);
+        let _ = vigil_metrics::otlp::decode(encoding, body, &[], &mut |_| true);
     }
 }
 

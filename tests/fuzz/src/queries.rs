@@ -86,7 +86,7 @@ impl Storage for Buckets {
             let all = Column { times: &[0, 30_000, 60_000], values: &values, start_times: &[] };
             let floats = all.between(selection.start, selection.end);
             let labels = [("__name__", "a"), ("le", bound)];
-            if visit(Run { labels: &labels, floats, histograms: Column::default() }).is_break() {
+            if visit(Run::new(&labels, floats, Column::default())).is_break() {
                 break;
             }
         }

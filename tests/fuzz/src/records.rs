@@ -139,7 +139,7 @@ pub(crate) fn sample_seeds() -> Vec<Vec<u8>> {
 
     let mut writer = Writer::new(WriterSettings::default(), [1; 32]);
     writer.renumber(Writer::hour_of(now), 0);
-    let write = writer.write(&samples, WriteContext { now, scrub: &|_| () });
+    let write = writer.write(&samples, WriteContext { allows_histories: &|| true, now, scrub: &|_| () });
     let mut all = Records::new();
     write.stages.iter().flatten().for_each(|records| all.append(records));
     vec![join(&all)]
@@ -151,7 +151,7 @@ pub(crate) fn samples(input: &[u8]) {
     let index = SharedIndex::default();
     index.write().add(&DecodedBody::new(BlockRef { log: LogNumber(0), seq: 9 }, &records, None));
     let reader = IndexReader::new(index, Arc::new(|_, _| None), Vec::new());
-    let all = Selection { matchers: &[], start: i64::MIN, end: i64::MAX };
+    let all = Selection::new(&[], i64::MIN, i64::MAX);
     let _ = reader.select(&all, &mut |_| ControlFlow::Continue(()));
     let _ = reader.exemplars(&all);
     let _ = reader.metadata(&all);

@@ -10,8 +10,9 @@ use crate::inputs::samples::{SampleIntake, Stored};
 
 /// Fails if the request has data points and none of them is stored.
 pub(super) async fn export(intake: SampleIntake, encoding: Encoding, body: Vec<u8>) -> Result<PartialSuccess, Failure> {
+    let promoted = intake.resource_labels();
     let decode = move |body: &[u8], reserve: Reserve<'_>| {
-        otlp::decode(encoding, body, reserve).map(|request| (request.pushed, request.points))
+        otlp::decode(encoding, body, &promoted, reserve).map(|request| (request.pushed, request.points))
     };
     let Stored { report, details: points } = intake.store(body, decode).await?;
     let Some(refusal) = report.refusal else { return Ok(PartialSuccess::default()) };

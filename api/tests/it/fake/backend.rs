@@ -109,6 +109,10 @@ impl Backend for Handle {
 }
 
 impl SeriesBackend for Handle {
+    fn resource_labels(&self) -> Vec<String> {
+        Vec::new()
+    }
+
     fn write_samples(&self, samples: Samples) -> Boxed<'_, Result<WriteReport, Refusal>> {
         let refusal = self.0.state().script.always.clone();
         Box::pin(async move { refusal.map_or(Ok(WriteReport { written: samples.counts(), refusal: None }), Err) })

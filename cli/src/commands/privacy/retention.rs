@@ -96,6 +96,10 @@ fn notes(status: &RetentionStatus) -> Vec<String> {
     notes.extend(status.keep.iter().map(|rule| {
         format!("keep {}: {} for {}", rule.name, rule.filter, span_round(Duration::from_secs(rule.age_s)))
     }));
+    notes.extend(status.downsample.as_ref().map(|rule| {
+        let [after, interval] = [rule.after_s, rule.interval_s].map(|seconds| span_round(Duration::from_secs(seconds)));
+        format!("metrics: raw samples stay for {after}, then one for every {interval}")
+    }));
     notes.extend(status.free_disk.as_ref().map(|least| format!("free_disk: {least} of the disk stay free")));
     let warnings = [&status.made_room, &status.problem].into_iter().filter(|warning| !warning.is_empty());
     notes.extend(warnings.map(|warning| format!("warning: {warning}")));

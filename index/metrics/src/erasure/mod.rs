@@ -131,7 +131,7 @@ impl SeriesSweep {
                 Ok(Entry::Definition(definition)) => self.add_definition(id, &record, &definition),
                 Ok(Entry::Batch(batch)) => self.add_batch(id, &batch),
                 Ok(Entry::Description(description)) => self.add_description(id, &description),
-                Err(_) => {}
+                Ok(Entry::Bound) | Err(_) => {}
             }
         }
     }

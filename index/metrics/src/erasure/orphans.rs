@@ -38,15 +38,17 @@ impl<'a> OrphanSweep<'a> {
                 Ok(Entry::Definition(definition)) => {
                     self.defined.insert(definition.number);
                 }
-                Ok(Entry::Batch(batch)) => batches.push((id, batch)),
-                Ok(Entry::Description(_)) => {}
+                Ok(Entry::Batch(batch)) => {
+                    batches.push((id, BTreeSet::from_iter(batch.rows.iter().map(|row| row.number))))
+                }
+                Ok(Entry::Description(_) | Entry::Bound) => {}
                 Err(_) => self.is_in_doubt = true,
             }
         }
         if self.is_in_doubt {
             return Vec::new();
         }
-        batches.retain(|(_, batch)| !batch.rows.iter().any(|row| self.defined.contains(&row.number)));
+        batches.retain(|(_, numbers)| numbers.is_disjoint(&self.defined));
         batches.into_iter().map(|(id, _)| id).collect()
     }
 }

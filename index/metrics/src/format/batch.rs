@@ -20,7 +20,7 @@ const EXEMPLAR: u8 = 0xf3;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Batch<'a> {
     pub numbering: u64,
-    /// By ascending time.
+    /// Those of each series ascend by time.
     pub rows: Vec<Row<'a>>,
 }
 

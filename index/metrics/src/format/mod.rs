@@ -2,12 +2,15 @@
 //!
 //! A [`Definition`] gives a series a number, a [`Batch`] holds the samples of many series by their numbers, and a
 //! [`Description`] describes a family of metrics. Each belongs to a *numbering* of its log. Records come from peers, so
-//! decoding checks everything, and allocates in proportion to the size of a record.
+//! decoding checks everything, and its memory is bounded.
 
 pub(crate) mod batch;
+pub(crate) mod chunk;
 pub(crate) mod exemplar;
 pub(crate) mod float;
 pub(crate) mod histogram;
+pub(crate) mod history;
+mod integers;
 #[cfg(test)]
 mod tests;
 mod unfold;
@@ -16,6 +19,7 @@ use vigil_model::{Record, RecordBuilder, Value};
 use vigil_promql::Label;
 
 pub use self::batch::{Batch, Row, RowValue};
+pub use self::history::is_downsampled;
 pub use self::unfold::{UnfoldedRow, Unfolder};
 use crate::key::write_key;
 use crate::{LabelError, Metadata, MetricType, SeriesKey};
@@ -50,8 +54,11 @@ pub enum FormatError {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Entry<'a> {
     Definition(Definition<'a>),
+    /// A batch, or the samples of a history.
     Batch(Batch<'a>),
     Description(Description),
+    /// It only extends the times of its body.
+    Bound,
 }
 
 /// The labels that a number stands for in one numbering.
@@ -104,9 +111,14 @@ pub fn is_definition(record: &Record<'_>) -> bool {
     record.get(SERIES).is_some()
 }
 
-/// Whether a record is a batch, without decoding it.
+/// Whether a record is a batch or a history, without decoding it.
 pub fn is_batch(record: &Record<'_>) -> bool {
-    record.get(batch::VALUES).is_some()
+    record.get(batch::VALUES).is_some() || is_history(record)
+}
+
+/// Whether a record is a history. A label may have the name of its field, but is no string of bytes.
+pub(crate) fn is_history(record: &Record<'_>) -> bool {
+    matches!(record.get(history::CHUNKS), Some(Value::Bytes(_))) && !is_definition(record)
 }
 
 /// Decodes a record of class `metrics`.
@@ -114,10 +126,14 @@ pub fn decode<'a>(record: &Record<'a>) -> Result<Entry<'a>, FormatError> {
     let numbering = numbering_of(record).ok_or(FormatError::UnknownKind)?;
     if is_definition(record) {
         decode_definition(record, numbering).map(Entry::Definition)
+    } else if is_history(record) {
+        history::decode(record, numbering).map(Entry::Batch)
     } else if is_batch(record) {
         batch::decode(record, numbering).map(Entry::Batch)
     } else if record.get(FAMILY).is_some() {
         decode_description(record, numbering).map(Entry::Description)
+    } else if record.get(history::BOUND).is_some() {
+        Ok(Entry::Bound)
     } else {
         Err(FormatError::UnknownKind)
     }

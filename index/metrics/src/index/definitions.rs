@@ -1,7 +1,7 @@
 //! The definitions of a head or segment, grouped by metric.
 //!
 //! ```text
-//! page:      for each series: sized key │ sized origin │ number
+//! page:      for each series: sized key │ sized origin │ number │ sized members
 //! directory: for each page: extent │ filter │ sized list of its sized metric names
 //! ```
 //! A page's filter is a Bloom filter of its labels. With the names, it lets a selector skip most pages.
@@ -30,6 +30,8 @@ pub(super) struct DefinedSeries<'a> {
     pub(super) key: &'a [u8],
     pub(super) origin: &'a [u8],
     pub(super) number: u32,
+    /// In a merged segment: the encoded positions of the numberings that define it.
+    pub(super) members: &'a [u8],
 }
 
 impl<'a> DefinedSeries<'a> {
@@ -37,12 +39,20 @@ impl<'a> DefinedSeries<'a> {
         put_sized(out, self.key);
         put_sized(out, self.origin);
         put_varint(out, self.number.into());
+        put_sized(out, self.members);
     }
 
     fn read_all(bytes: &'a [u8]) -> impl Iterator<Item = DefinedSeries<'a>> {
         let mut reader = Reader(bytes);
-        std::iter::from_fn(move || {
-            Some(DefinedSeries { key: reader.sized()?, origin: reader.sized()?, number: reader.varint()? as u32 })
+        std::iter::from_fn(move || DefinedSeries::read(&mut reader))
+    }
+
+    fn read(reader: &mut Reader<'a>) -> Option<DefinedSeries<'a>> {
+        Some(DefinedSeries {
+            key: reader.sized()?,
+            origin: reader.sized()?,
+            number: reader.varint()? as u32,
+            members: reader.sized()?,
         })
     }
 }
@@ -70,8 +80,8 @@ impl HeadDefinitions {
             self.memory += metric.len() + METRIC_OVERHEAD_BYTES;
         }
         self.memory -= page.capacity();
-        DefinedSeries { key: key.as_bytes(), origin: definition.origin.as_bytes(), number: definition.number }
-            .put(Arc::make_mut(page));
+        let origin = definition.origin.as_bytes();
+        DefinedSeries { key: key.as_bytes(), origin, number: definition.number, members: &[] }.put(Arc::make_mut(page));
         self.memory += page.capacity();
     }
 
@@ -90,21 +100,69 @@ impl HeadDefinitions {
 
     /// Writes the pages, and returns the place of their directory.
     pub(super) fn write<S: PageSink>(&self, sink: &mut S) -> Result<Extent, S::Error> {
-        let mut directory = Vec::new();
-        let mut page = OpenPage::default();
+        let mut writer = DefinitionWriter::default();
         for (metric, unsorted) in &self.metrics {
             let mut all: Vec<DefinedSeries<'_>> = DefinedSeries::read_all(unsorted).collect();
             all.sort_unstable();
             all.dedup();
-            for series in all {
-                page.add(metric, series);
-                if page.series == PAGE_SERIES || page.bytes.len() >= PAGE_BYTES {
-                    std::mem::take(&mut page).close(sink, &mut directory)?;
-                }
-            }
+            all.into_iter().try_for_each(|series| writer.add(metric, series, sink))?;
         }
-        page.close(sink, &mut directory)?;
-        sink.write(&directory)
+        writer.finish(sink)
+    }
+}
+
+/// Writes definitions in the order of their metric, key and origin.
+#[derive(Default)]
+pub(super) struct DefinitionWriter {
+    directory: Vec<u8>,
+    page: OpenPage,
+}
+
+impl DefinitionWriter {
+    pub(super) fn add<S: PageSink>(
+        &mut self,
+        metric: &[u8],
+        series: DefinedSeries<'_>,
+        sink: &mut S,
+    ) -> Result<(), S::Error> {
+        self.page.add(metric, series);
+        if self.page.series == PAGE_SERIES || self.page.bytes.len() >= PAGE_BYTES {
+            std::mem::take(&mut self.page).close(sink, &mut self.directory)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the place of the directory.
+    pub(super) fn finish<S: PageSink>(mut self, sink: &mut S) -> Result<Extent, S::Error> {
+        self.page.close(sink, &mut self.directory)?;
+        sink.write(&self.directory)
+    }
+}
+
+/// Reads the definitions of a segment in their order.
+pub(super) struct DefinitionCursor<'a> {
+    pages: &'a dyn PageSource,
+    later_pages: std::vec::IntoIter<Extent>,
+    page: Arc<[u8]>,
+    position: usize,
+}
+
+impl<'a> DefinitionCursor<'a> {
+    pub(super) fn open(pages: &'a dyn PageSource, directory: Extent) -> Result<DefinitionCursor<'a>, PageError> {
+        let extents: Vec<Extent> = ListedPage::read_all(&pages.page(directory)?).map(|page| page.extent).collect();
+        Ok(DefinitionCursor { pages, later_pages: extents.into_iter(), page: Arc::default(), position: 0 })
+    }
+
+    pub(super) fn advance(&mut self) -> Result<Option<DefinedSeries<'_>>, PageError> {
+        if self.position == self.page.len() {
+            let Some(extent) = self.later_pages.next() else { return Ok(None) };
+            self.page = self.pages.page(extent)?;
+            self.position = 0;
+        }
+        let mut reader = Reader(&self.page[self.position..]);
+        let series = DefinedSeries::read(&mut reader).ok_or(PageError::Malformed)?;
+        self.position = self.page.len() - reader.0.len();
+        Ok(Some(series))
     }
 }
 
@@ -124,19 +182,19 @@ impl HeadPages {
 }
 
 #[derive(Default)]
-struct OpenPage<'a> {
+struct OpenPage {
     bytes: Vec<u8>,
     series: usize,
-    metrics: Vec<&'a [u8]>,
+    metrics: Vec<Vec<u8>>,
     filter_bits: Vec<usize>,
 }
 
-impl<'a> OpenPage<'a> {
-    fn add(&mut self, metric: &'a [u8], series: DefinedSeries<'_>) {
+impl OpenPage {
+    fn add(&mut self, metric: &[u8], series: DefinedSeries<'_>) {
         series.put(&mut self.bytes);
         self.series += 1;
-        if self.metrics.last() != Some(&metric) {
-            self.metrics.push(metric);
+        if self.metrics.last().is_none_or(|last| last != metric) {
+            self.metrics.push(metric.to_vec());
         }
         self.filter_bits.extend(SeriesKey(series.key).raw_labels().flat_map(filter_bits));
     }

@@ -7,6 +7,7 @@ use super::pages::PageSink;
 use super::samples::HeadSamples;
 use super::summary::{Summary, TimeSpan};
 use super::{SegmentLayout, descriptions};
+use crate::format::history::NumberedChunk;
 use crate::format::{Batch, Entry};
 
 /// The ranges of defined numbers that a segment lists. Beyond it, gaps between them are forgotten.
@@ -27,19 +28,28 @@ impl Head {
         size_of::<Head>() + defined + self.definitions.memory() + self.samples.memory() + self.descriptions.capacity()
     }
 
-    pub(super) fn add(&mut self, seq: u64, entry: &Entry<'_>) {
-        self.summary.add_seq(seq);
+    pub(super) fn add(&mut self, entry: &Entry<'_>) {
         match entry {
             Entry::Definition(definition) => {
                 self.summary.add_defined(definition.number);
                 self.definitions.add(definition);
             }
             Entry::Batch(batch) => self.add_batch(batch),
+            Entry::Bound => {}
             Entry::Description(description) => {
                 self.summary.description_times = self.summary.description_times.union(TimeSpan::at(description.time));
-                descriptions::put(&mut self.descriptions, &description.metadata);
+                descriptions::put_in_page(&mut self.descriptions, &description.metadata, &[]);
             }
         }
+    }
+
+    pub(super) fn add_chunk(&mut self, chunk: NumberedChunk<'_>) {
+        let summary = &mut self.summary;
+        summary.sample_times = summary.sample_times.union(TimeSpan::of_chunk(chunk.outline));
+        summary.numbers_end = summary.numbers_end.max(u64::from(chunk.number) + 1);
+        summary.rows += chunk.outline.rows as u64;
+        summary.is_downsampled |= chunk.outline.interval > 0;
+        self.samples.add_chunk(chunk);
     }
 
     fn add_batch(&mut self, batch: &Batch<'_>) {
@@ -59,6 +69,7 @@ impl Head {
             definitions: self.definitions.write(sink)?,
             samples: self.samples.write(sink)?,
             descriptions: sink.write(&self.descriptions)?,
+            merged: None,
         })
     }
 }

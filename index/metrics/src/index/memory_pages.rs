@@ -10,7 +10,7 @@ use super::pages::{Extent, PageError, PageSink, PageSource};
 
 /// The pages of a segment that has no file.
 #[derive(Default)]
-struct MemoryPages(BTreeMap<u64, Arc<[u8]>>);
+pub(super) struct MemoryPages(BTreeMap<u64, Arc<[u8]>>);
 
 impl PageSink for MemoryPages {
     type Error = Infallible;

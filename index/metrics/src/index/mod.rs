@@ -2,8 +2,8 @@
 //!
 //! The index keeps each numbering apart, with definitions and samples connected only by their numbers. Records can
 //! therefore arrive in any order, and more than once. New ones go into the numbering's *head* in memory, which the
-//! shell writes as an immutable *segment* now and then. Only a query brings together the numberings of a series, joins
-//! its samples and chooses among its origins.
+//! shell writes as an immutable *segment* now and then. Finished numberings are [merged](merge). Only a query joins the
+//! samples of a series and chooses among its origins.
 //!
 //! Nothing is ever edited. When records leave the log, [`Index::forget`] drops the heads and segments that may have
 //! them, and lists their blocks as [`Replay`]s for the shell to add again.
@@ -11,22 +11,28 @@
 mod budget;
 mod buffer;
 mod cardinality;
-mod chunk;
 mod definitions;
+mod deltas;
 mod descriptions;
+mod downsampler;
 mod head;
-mod integers;
 mod join;
+mod listing;
 pub mod loan;
 mod matching;
 mod memory_pages;
+mod merge;
 mod origins;
 mod pages;
 mod reader;
+mod rollup;
 mod row_list;
+mod runs;
+mod sample_pages;
 mod samples;
 mod search;
 mod selected;
+mod streams;
 mod summary;
 #[cfg(test)]
 mod tests;
@@ -38,11 +44,15 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use vigil_model::{BlockRef, LogNumber, Records, ranges};
 
+pub use self::downsampler::{DownsampledSeries, Downsampler};
 use self::head::Head;
+use self::merge::{Generation, MergedLayout};
+pub use self::merge::{Merge, MergeError, MergePolicy, NumberingBlocks};
 pub use self::pages::{Extent, PageError, PageSink, PageSource};
 pub use self::reader::{IndexReader, SharedIndex};
 pub use self::selected::TooLarge;
 use self::summary::{Summary, TimeSpan};
+use crate::format::history::{self, NumberedChunk};
 use crate::format::{self, Entry};
 
 /// One numbering of one log.
@@ -65,9 +75,11 @@ pub struct SegmentLayout {
     definitions: Extent,
     samples: Extent,
     descriptions: Extent,
+    merged: Option<MergedLayout>,
 }
 
-/// The records that a head once had.
+/// The records that one or more heads once had.
+#[derive(Clone)]
 pub struct Segment {
     /// The shell's name for it.
     pub file: u64,
@@ -103,6 +115,22 @@ struct Numbering {
 }
 
 impl Numbering {
+    fn merged(&self) -> Option<&MergedLayout> {
+        self.segments.first()?.layout.merged.as_ref()
+    }
+
+    fn is_downsampled(&self) -> bool {
+        self.summaries().any(|summary| summary.is_downsampled)
+    }
+
+    /// Whether it may have records of these blocks.
+    fn touches(&self, seqs: &[Range<u64>]) -> bool {
+        match self.merged() {
+            Some(merged) => merged.live_members().any(|member| ranges::touches(seqs, &member.seqs)),
+            None => self.summaries().any(|summary| ranges::touches(seqs, &summary.seqs)),
+        }
+    }
+
     fn summaries(&self) -> impl Iterator<Item = &Summary> {
         let of_segments = self.segments.iter().map(|segment| &segment.layout.summary);
         of_segments.chain(self.head.iter().map(|head| &head.summary))
@@ -113,10 +141,16 @@ impl Numbering {
     }
 }
 
+enum Decoded<'a> {
+    Entry(Entry<'a>),
+    /// Its samples stay in their chunks.
+    History(Vec<NumberedChunk<'a>>),
+}
+
 /// The decoded records of one body. Decoding needs no access to the index, so queries go on meanwhile.
 pub struct DecodedBody<'a> {
     block: BlockRef,
-    entries: Vec<(u64, Entry<'a>)>,
+    entries: Vec<(u64, Decoded<'a>)>,
     /// The number of records that were not understood.
     pub skipped: u64,
 }
@@ -130,7 +164,11 @@ impl<'a> DecodedBody<'a> {
             if only.is_some_and(|only| numbering != Some(only.first_seq)) {
                 continue;
             }
-            match (numbering, format::decode(&record)) {
+            let decoded = match format::is_history(&record) {
+                true => history::chunks(&record).map(Decoded::History),
+                false => format::decode(&record).map(Decoded::Entry),
+            };
+            match (numbering, decoded) {
                 (Some(numbering), Ok(entry)) => body.entries.push((numbering, entry)),
                 _ => body.skipped += 1,
             }
@@ -147,29 +185,40 @@ pub struct Index {
     replays: Vec<Replay>,
     head_bytes: usize,
     rows: u64,
+    generation: Arc<Generation>,
 }
 
 impl Index {
     /// Returns the index that [`Index::segments`] and [`Index::replays`] once described.
     pub fn restore(segments: impl IntoIterator<Item = (NumberingId, Segment)>, replays: Vec<Replay>) -> Index {
         let mut index = Index { replays, ..Index::default() };
-        for (id, segment) in segments {
-            let numbering = index.numberings.entry(id).or_default();
-            numbering.times = numbering.times.union(segment.layout.summary.times());
-            index.rows += segment.layout.summary.rows;
-            numbering.segments.push(Arc::new(segment));
-        }
+        segments.into_iter().for_each(|(id, segment)| index.add_segment(id, segment));
         index
+    }
+
+    fn add_segment(&mut self, id: NumberingId, segment: Segment) {
+        let numbering = self.numberings.entry(id).or_default();
+        numbering.times = numbering.times.union(segment.layout.summary.times());
+        self.rows += segment.layout.summary.rows;
+        numbering.segments.push(Arc::new(segment));
     }
 
     pub fn add(&mut self, body: &DecodedBody<'_>) {
         for (first_seq, entry) in &body.entries {
             let id = NumberingId { log: body.block.log.0, first_seq: *first_seq };
+            if !self.numberings.contains_key(&id) && !self.is_replaying(id) {
+                // A merged segment has forgotten the numbers of its members.
+                self.lose_members(|member, _, _| member == id);
+            }
             let numbering = self.numberings.entry(id).or_default();
             self.head_bytes -= numbering.head.as_ref().map_or(0, |head| head.memory());
             let head = numbering.head.get_or_insert_default();
             self.rows -= head.summary.rows;
-            head.add(body.block.seq, entry);
+            head.summary.add_seq(body.block.seq);
+            match entry {
+                Decoded::Entry(entry) => head.add(entry),
+                Decoded::History(chunks) => chunks.iter().for_each(|chunk| head.add_chunk(*chunk)),
+            }
             self.rows += head.summary.rows;
             self.head_bytes += head.memory();
             numbering.times = numbering.times.union(head.summary.times());
@@ -186,14 +235,15 @@ impl Index {
         self.rows
     }
 
-    /// Returns the numberings of a log, the latest first, each with its last block that has records.
+    /// Returns the raw, unmerged numberings of a log, the latest first, each with its last block that has records.
     pub fn numberings_of(&self, log: LogNumber) -> Vec<(NumberingId, BlockRef)> {
         let ids = NumberingId { log: log.0, first_seq: 0 }..=NumberingId { log: log.0, first_seq: u64::MAX };
         let with_last_block = |(id, numbering): (&NumberingId, &Numbering)| {
             let seqs_end = numbering.summaries().map(|summary| summary.seqs.end).max()?;
             Some((*id, BlockRef { log, seq: seqs_end.checked_sub(1)? }))
         };
-        self.numberings.range(ids).rev().filter_map(with_last_block).collect()
+        let plain = self.numberings.range(ids).filter(|(id, numbering)| !id.is_merged() && !numbering.is_downsampled());
+        plain.rev().filter_map(with_last_block).collect()
     }
 
     /// Returns the numberings that have a head.
@@ -227,26 +277,34 @@ impl Index {
 
     /// Drops everything that may have records of these blocks, and returns the files of the dropped segments.
     pub fn forget(&mut self, log: LogNumber, seqs: &[Range<u64>]) -> Vec<u64> {
-        self.drop_parts(|id, summary, _| id.log() == log && ranges::touches(seqs, &summary.seqs))
+        self.drop_parts(|id, of_part, _| id.log() == log && ranges::touches(seqs, of_part))
     }
 
-    /// Drops the segments whose files are lost or damaged.
-    pub fn forget_files(&mut self, files: &BTreeSet<u64>) {
-        self.drop_parts(|_, _, file| file.is_some_and(|file| files.contains(&file)));
+    /// Drops the segments whose files are lost or damaged, and returns the files of all dropped segments.
+    pub fn forget_files(&mut self, files: &BTreeSet<u64>) -> Vec<u64> {
+        self.drop_parts(|_, _, file| file.is_some_and(|file| files.contains(&file)))
     }
 
-    /// `is_dropped` gets the file of a segment, or `None` for a head.
-    fn drop_parts(&mut self, is_dropped: impl Fn(NumberingId, &Summary, Option<u64>) -> bool) -> Vec<u64> {
+    /// `is_dropped` gets the blocks of a part, and the file of a segment, or `None` for a head.
+    fn drop_parts(&mut self, is_dropped: impl Fn(NumberingId, &Range<u64>, Option<u64>) -> bool) -> Vec<u64> {
         let mut files = Vec::new();
+        self.lose_members(|id, seqs, file| is_dropped(id, seqs, Some(file)));
         for (id, numbering) in &mut self.numberings {
+            if let Some(merged) = numbering.merged() {
+                if merged.live_members().next().is_none() {
+                    files.extend(numbering.segments.drain(..).map(|segment| segment.file));
+                }
+                continue;
+            }
             let times = numbering.sample_times();
             let mut lost = Vec::new();
-            if let Some(head) = numbering.head.take_if(|head| is_dropped(*id, &head.summary, None)) {
+            if let Some(head) = numbering.head.take_if(|head| is_dropped(*id, &head.summary.seqs, None)) {
                 self.head_bytes -= head.memory();
                 self.rows -= head.summary.rows;
                 lost.push(head.summary.seqs);
             }
-            let is_lost = |segment: &mut Arc<Segment>| is_dropped(*id, &segment.layout.summary, Some(segment.file));
+            let is_lost =
+                |segment: &mut Arc<Segment>| is_dropped(*id, &segment.layout.summary.seqs, Some(segment.file));
             for segment in numbering.segments.extract_if(.., is_lost) {
                 files.push(segment.file);
                 self.rows -= segment.layout.summary.rows;

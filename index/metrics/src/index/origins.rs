@@ -15,6 +15,8 @@ use crate::limits::HOUR_MS;
 const USUAL_INTERVAL_MS: i64 = 60_000;
 /// Samples that are further apart do not form one stream for a query, because of its lookback.
 const INTERVAL_MAX_MS: i64 = 300_000;
+/// How far apart the clocks of two origins may be without a false reset.
+const SKEW_MAX_MS: i64 = 180_000;
 
 /// Returns the whole hours that decide about the samples within `times`.
 pub(super) fn deciding_times(times: TimeSpan) -> TimeSpan {
@@ -97,20 +99,38 @@ fn fill_gaps<'a>(ranked: &[Vec<Choice<'a>>], interval: i64) -> Vec<Choice<'a>> {
     taken
 }
 
-/// Whether a sample of another origin follows too closely, or lies below the last one by less than a counter has just
-/// grown. That is skew between two clocks, and not a reset.
+/// Whether a sample of another origin follows too closely, or is an earlier state of a counter.
 fn is_bad_seam(chosen: &[Choice<'_>], next: Choice<'_>, interval: i64) -> bool {
-    let Some((last, earlier)) = chosen.split_last() else { return false };
-    let distance = next.sample.time - last.sample.time;
-    if last.origin == next.origin || distance > 3 * interval {
+    let Some(last) = chosen.last().filter(|last| last.origin != next.origin) else { return false };
+    next.sample.time - last.sample.time < interval || is_skew(chosen, last.sample, next.sample)
+}
+
+/// Whether a fall leads to where a growing counter has just been. That is skew between two clocks, and not a reset.
+fn is_skew(chosen: &[Choice<'_>], last: &Sample, next: &Sample) -> bool {
+    let earliest = next.time - SKEW_MAX_MS;
+    let value = size(next);
+    let has_fallen = value < size(last) && value != 0.0;
+    if !has_fallen || last.time < earliest {
         return false;
     }
-    let value_before = earlier.last().and_then(|choice| choice.sample.float());
-    let is_skew = match (value_before, last.sample.float(), next.sample.float()) {
-        (Some(before), Some(last), Some(next)) => next < last && last - next < last - before,
-        _ => false,
-    };
-    distance < interval || is_skew
+    let mut oldest = last;
+    for earlier in chosen.iter().rev().skip(1).map(|choice| choice.sample) {
+        if size(earlier) > size(oldest) {
+            // A gauge, or a counter that was reset since.
+            return false;
+        }
+        oldest = earlier;
+        if size(oldest) <= value || oldest.time < earliest {
+            break;
+        }
+    }
+    let growth_per_ms = (size(last) - size(oldest)) / (last.time - oldest.time) as f64;
+    size(last) - value <= growth_per_ms * (last.time - earliest) as f64
+}
+
+/// Returns a float, or the observations of a histogram.
+fn size(sample: &Sample) -> f64 {
+    sample.float().or_else(|| Some(sample.value.histogram()?.count)).unwrap_or(0.0)
 }
 
 /// Whether a stream had a sample within two intervals before `time`, and has not ended since.

@@ -1,29 +1,26 @@
 //! Answers queries from the index.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
-use vigil_model::{LogNumber, ranges};
-use vigil_promql::{Column, Histogram, Label, LabelSet, METRIC_NAME, Run, Selection, Storage, StorageError};
+use vigil_model::LogNumber;
+use vigil_model::ranges::{self, Ranges};
+use vigil_promql::{LabelSet, METRIC_NAME, Selection, StorageError};
 
 use super::budget::ListingBudget;
 use super::buffer::SeriesBuffer;
 use super::cardinality::LabelCounts;
 use super::head::Head;
-use super::join::{Sample, SampleValue, join};
 use super::loan::Borrowed;
-use super::search::{Candidate, Search};
-use super::selected::{Reference, Selected, Sources, TooLarge, by_origin};
+use super::merge::Generation;
+use super::search::Search;
+use super::selected::{Selected, TooLarge};
 use super::summary::{Summary, TimeSpan};
-use super::{Index, NumberingId, Segment, definitions, descriptions, origins};
-use crate::format::histogram;
-use crate::limits::HOUR_MS;
+use super::{Index, NumberingId, Segment};
 use crate::{Cardinality, Exemplar, Listing, Metadata, SeriesExemplars, SeriesKey, SeriesReader};
 
-/// How far outside the selected times a listed series may have its samples: the length of a numbering, and some delay.
-pub(super) const LISTING_MARGIN_MS: i64 = HOUR_MS + 300_000;
 /// What the series of a family add to its name.
 const FAMILY_SUFFIXES: [&str; 9] = ["", "_total", "_bucket", "_sum", "_count", "_created", "_info", "_gsum", "_gcount"];
 
@@ -59,8 +56,13 @@ pub struct IndexReader {
     pub(super) warnings: Vec<String>,
     /// If set, it sees only the samples in these logs.
     pub(super) logs: Option<BTreeSet<LogNumber>>,
-    /// If set, it sees only these numberings.
-    pub(super) only: Option<BTreeSet<NumberingId>>,
+    /// If set, it sees only the numberings that have some of these blocks.
+    pub(super) only: Option<BTreeMap<LogNumber, Ranges>>,
+    /// Numberings that it does not see.
+    pub(super) except: BTreeSet<NumberingId>,
+    /// Whether long queries may read samples by the hour.
+    pub(super) offers_hours: bool,
+    pub(super) generation: Arc<Generation>,
     pub(super) borrowed: Arc<Borrowed>,
 }
 
@@ -68,6 +70,7 @@ impl IndexReader {
     /// Every answer will carry the `warnings`.
     pub fn new(index: SharedIndex, author_if_absent: AuthorIfAbsent, warnings: Vec<String>) -> IndexReader {
         let meter: Meter = Arc::new(|_| Ok(()));
+        let generation = index.read().generation.clone();
         IndexReader {
             index,
             author_if_absent,
@@ -76,6 +79,9 @@ impl IndexReader {
             warnings,
             logs: None,
             only: None,
+            except: BTreeSet::new(),
+            offers_hours: false,
+            generation,
             borrowed: Arc::default(),
         }
     }
@@ -85,10 +91,15 @@ impl IndexReader {
         IndexReader { logs: Some(logs), ..self }
     }
 
+    /// Sets whether long queries may read samples by the hour.
+    pub fn offering_hours(self, offers_hours: bool) -> IndexReader {
+        IndexReader { offers_hours, ..self }
+    }
+
     /// Returns the time of the latest sample.
     pub fn latest_time(&self) -> Option<i64> {
         let search = Search::new(self, &[], TimeSpan::default());
-        let candidates = search.with_samples(TimeSpan { first: i64::MIN, last: i64::MAX });
+        let candidates = search.with_samples(TimeSpan::ALL);
         candidates.iter().map(|candidate| candidate.sample_times.last).max()
     }
 
@@ -102,7 +113,9 @@ impl IndexReader {
     pub(super) fn parts(&self, id: NumberingId, visit: impl FnOnce(&Head)) -> Vec<Arc<Segment>> {
         let index = self.index.read();
         let borrowed = self.borrowed.segments.get(&id).cloned();
-        let Some(numbering) = index.numberings.get(&id) else { return Vec::from_iter(borrowed) };
+        let Some(numbering) = index.numberings.get(&id) else {
+            return self.generation.replaced(id).iter().cloned().chain(borrowed).collect();
+        };
         if let Some(head) = &numbering.head {
             visit(head);
         }
@@ -141,215 +154,15 @@ impl IndexReader {
     }
 
     pub(super) fn search<'a>(&'a self, selection: &Selection<'a>) -> Search<'a> {
-        Search::new(self, selection.matchers, TimeSpan { first: selection.start, last: selection.end })
-    }
-
-    /// Calls `visit` at least once for each series that a listing includes, and returns the warnings.
-    pub(super) fn each_key(
-        &self,
-        selection: &Selection<'_>,
-        mut visit: impl FnMut(SeriesKey<'_>),
-    ) -> Result<Vec<String>, StorageError> {
-        let mut search = self.search(selection);
-        for candidate in search.with_samples(search.times) {
-            // A listing holds little, but may be abandoned.
-            (self.meter)(0)?;
-            list_numbering(&mut search, candidate, &mut visit)?;
-        }
-        self.borrowed.listed.iter().for_each(|key| visit(SeriesKey(key)));
-        Ok(search.finish())
-    }
-
-    /// Lists the names of metrics. Without other matchers, it reads only directories.
-    fn metric_names(&self, selection: &Selection<'_>) -> Result<Listing<String>, StorageError> {
-        let mut search = self.search(selection);
-        let mut names = Texts::default();
-        for candidate in search.with_samples(search.times) {
-            if !search.matching.is_only_about_metrics() || !is_close(&search, candidate) {
-                list_numbering(&mut search, candidate, &mut |key| names.add(key.value(METRIC_NAME)))?;
-                continue;
-            }
-            let segments = self.parts(candidate.id, |head| head.definitions.metrics().for_each(|name| names.add(name)));
-            for segment in segments {
-                let mut add = |name: &[u8]| names.add(name);
-                search.tolerate_removal(definitions::each_metric(
-                    &*segment.pages,
-                    segment.layout.definitions,
-                    &mut add,
-                ))?;
-            }
-        }
-        names.texts.retain(|name| search.matching.admits_metric(name));
-        self.borrowed.listed.iter().for_each(|key| names.add(SeriesKey(key).value(METRIC_NAME)));
-        names.into_listing(search.finish())
-    }
-
-    /// Lists all descriptions of about the selected times.
-    pub(super) fn descriptions(&self, selection: &Selection<'_>) -> Result<Listing<Metadata>, StorageError> {
-        let mut search = self.search(selection);
-        // Prometheus sends descriptions apart from samples, so they may have reached another node.
-        let times = search.times.widened(LISTING_MARGIN_MS);
-        let candidates = search.candidates(times, |summary| {
-            summary.description_times.overlaps(times) || summary.sample_times.overlaps(times)
-        });
-        let mut all = self.borrowed.descriptions.clone();
-        for candidate in candidates {
-            for segment in self.parts(candidate.id, |head| all.extend(descriptions::read_all(&head.descriptions))) {
-                let page = segment.pages.page(segment.layout.descriptions);
-                search.tolerate_removal(page.map(|page| all.extend(descriptions::read_all(&page))))?;
-            }
-        }
-        Ok(Listing { items: all.into_iter().collect(), warnings: search.finish() })
-    }
-}
-
-/// Whether a listing may include all series of a numbering, without looking at their samples.
-fn is_close(search: &Search<'_>, candidate: Candidate) -> bool {
-    search.times.widened(LISTING_MARGIN_MS).covers(candidate.sample_times)
-}
-
-fn list_numbering(
-    search: &mut Search<'_>,
-    candidate: Candidate,
-    visit: &mut dyn FnMut(SeriesKey<'_>),
-) -> Result<(), StorageError> {
-    if is_close(search, candidate) {
-        return search.definitions(candidate.id, &mut |defined| visit(SeriesKey(defined.key)));
-    }
-    // It has old samples that were sent late.
-    let times = search.times;
-    let mut buffer = SeriesBuffer::default();
-    Selected::find(search, &[candidate])?.each(|key, references, sources| {
-        sources.read(search, references, times, &mut buffer)?;
-        let histogram_times = buffer.histograms.iter().map(|sample| &sample.time);
-        if buffer.times.iter().chain(histogram_times).any(|time| times.contains(*time)) {
-            visit(key);
-        }
-        Ok(ControlFlow::Continue(()))
-    })
-}
-
-/// Distinct names or values.
-#[derive(Default)]
-pub(super) struct Texts {
-    texts: BTreeSet<Vec<u8>>,
-    budget: ListingBudget,
-}
-
-impl Texts {
-    pub(super) fn add(&mut self, text: &[u8]) {
-        if !text.is_empty() && !self.texts.contains(text) && self.budget.admits(text.len()) {
-            self.texts.insert(text.to_vec());
-        }
-    }
-
-    pub(super) fn into_bytes(self) -> Result<BTreeSet<Vec<u8>>, StorageError> {
-        self.budget.check()?;
-        Ok(self.texts)
-    }
-
-    fn into_listing(self, warnings: Vec<String>) -> Result<Listing<String>, StorageError> {
-        Ok(Listing {
-            items: self.into_bytes()?.into_iter().filter_map(|text| String::from_utf8(text).ok()).collect(),
-            warnings,
-        })
+        let mut search =
+            Search::new(self, selection.matchers, TimeSpan { first: selection.start, last: selection.end });
+        search.accepts_hours = self.offers_hours && selection.demand.accepts_hours;
+        search
     }
 }
 
 fn label_set(key: SeriesKey<'_>) -> LabelSet {
     key.labels().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
-}
-
-/// The samples of one series as the engine takes them.
-#[derive(Default)]
-struct RunBuffers {
-    /// After [`RunBuffers::read`], it has the floats.
-    floats: SeriesBuffer,
-    histogram_times: Vec<i64>,
-    histograms: Vec<Arc<Histogram>>,
-    histogram_start_times: Vec<i64>,
-}
-
-impl RunBuffers {
-    fn read(
-        &mut self,
-        search: &mut Search<'_>,
-        references: &[Reference],
-        sources: &Sources,
-    ) -> Result<(), StorageError> {
-        self.histogram_times.clear();
-        self.histograms.clear();
-        self.histogram_start_times.clear();
-        let selected = search.times;
-        if by_origin(references).count() == 1 {
-            sources.read(search, references, selected, &mut self.floats)?;
-            if !self.floats.is_joined() {
-                self.fill(self.joined(selected), selected);
-            }
-            return Ok(());
-        }
-        let deciding = origins::deciding_times(selected);
-        let mut streams = Vec::new();
-        for of_origin in by_origin(references) {
-            sources.read(search, of_origin, deciding, &mut self.floats)?;
-            streams.push(self.joined(deciding));
-        }
-        self.fill(origins::merge(&streams), selected);
-        Ok(())
-    }
-
-    fn joined(&self, times: TimeSpan) -> Vec<Sample> {
-        let mut samples = self.floats.samples(times);
-        join(&mut samples);
-        samples
-    }
-
-    fn fill(&mut self, samples: Vec<Sample>, times: TimeSpan) {
-        self.floats.clear();
-        for sample in samples.into_iter().filter(|sample| times.contains(sample.time)) {
-            match sample.value {
-                SampleValue::Float(value) => self.floats.push_float(sample.time, value, sample.start_time),
-                SampleValue::Histogram(bytes) => {
-                    // Its batch was checked when it was indexed.
-                    let Some(histogram) = histogram::decode(&bytes) else { continue };
-                    self.histogram_times.push(sample.time);
-                    self.histograms.push(Arc::new(histogram));
-                    self.histogram_start_times.push(sample.start_time);
-                }
-            }
-        }
-    }
-
-    fn floats(&self) -> Column<'_, f64> {
-        Column { times: &self.floats.times, values: &self.floats.values, start_times: &self.floats.start_times }
-    }
-
-    fn histograms(&self) -> Column<'_, Arc<Histogram>> {
-        Column { times: &self.histogram_times, values: &self.histograms, start_times: &self.histogram_start_times }
-    }
-}
-
-impl Storage for IndexReader {
-    fn select(
-        &self,
-        selection: &Selection<'_>,
-        visit: &mut dyn FnMut(Run<'_>) -> ControlFlow<()>,
-    ) -> Result<Vec<String>, StorageError> {
-        let mut search = self.search(selection);
-        let candidates = search.with_samples(origins::deciding_times(search.times));
-        let mut buffers = RunBuffers::default();
-        Selected::find(&mut search, &candidates)?.each(|key, references, sources| {
-            buffers.read(&mut search, references, sources)?;
-            let floats = buffers.floats().between(selection.start, selection.end);
-            let histograms = buffers.histograms();
-            if floats.times.is_empty() && histograms.times.is_empty() {
-                return Ok(ControlFlow::Continue(()));
-            }
-            let labels: Vec<Label<'_>> = key.labels().collect();
-            Ok(visit(Run { labels: &labels, floats, histograms }))
-        })?;
-        Ok(search.finish())
-    }
 }
 
 impl SeriesReader for IndexReader {
@@ -370,22 +183,15 @@ impl SeriesReader for IndexReader {
     }
 
     fn label_names(&self, selection: &Selection<'_>) -> Result<Listing<String>, StorageError> {
-        let mut names = Texts::default();
-        let warnings = self.each_key(selection, |key| key.raw_labels().for_each(|(name, _)| names.add(name)))?;
-        names.into_listing(warnings)
+        self.texts(None, selection)
     }
 
     fn label_values(&self, name: &str, selection: &Selection<'_>) -> Result<Listing<String>, StorageError> {
-        if name == METRIC_NAME {
-            return self.metric_names(selection);
-        }
-        let mut values = Texts::default();
-        let warnings = self.each_key(selection, |key| values.add(key.value(name)))?;
-        values.into_listing(warnings)
+        self.texts(Some(name), selection)
     }
 
     fn metadata(&self, selection: &Selection<'_>) -> Result<Listing<Metadata>, StorageError> {
-        let names = self.metric_names(selection)?.items;
+        let names = self.label_values(METRIC_NAME, selection)?.items;
         let is_selected = |metadata: &Metadata| {
             FAMILY_SUFFIXES.iter().any(|suffix| names.binary_search(&format!("{}{suffix}", metadata.family)).is_ok())
         };

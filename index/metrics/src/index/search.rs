@@ -1,8 +1,9 @@
 //! One selection in the index: the numberings of its times, their definitions, and what is missing.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_model::Timestamp;
+use vigil_model::ranges::Ranges;
+use vigil_model::{LogNumber, Timestamp};
 use vigil_promql::{LabelMatcher, StorageError};
 
 use super::definitions::{self, DefinedSeries, HeadPages};
@@ -29,13 +30,18 @@ pub(super) struct Search<'a> {
     pub(super) matching: Matching<'a>,
     /// The selected times.
     pub(super) times: TimeSpan,
+    /// Of merged segments, it finds the series of the members with samples of these times.
+    pub(super) member_times: TimeSpan,
+    /// Whether samples by the hour are enough.
+    pub(super) accepts_hours: bool,
     warnings: BTreeSet<String>,
 }
 
 impl<'a> Search<'a> {
     pub(super) fn new(reader: &'a IndexReader, matchers: &'a [LabelMatcher], times: TimeSpan) -> Search<'a> {
         let warnings = reader.warnings.iter().cloned().collect();
-        let mut search = Search { reader, matching: Matching::new(matchers, &reader.stop), times, warnings };
+        let matching = Matching::new(matchers, &reader.stop);
+        let mut search = Search { reader, matching, times, member_times: times, accepts_hours: false, warnings };
         search.check_replays();
         search
     }
@@ -55,7 +61,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Returns the numberings that have a wanted head or segment within `times`, by the time of their first sample.
+    /// Returns the numberings that have a wanted head or segment within `times`, in the order of their samples.
     pub(super) fn candidates(&self, times: TimeSpan, is_wanted: impl Fn(&Summary) -> bool) -> Vec<Candidate> {
         self.candidates_where(|all_times| all_times.overlaps(times), is_wanted)
     }
@@ -75,7 +81,7 @@ impl<'a> Search<'a> {
         may_be_wanted: impl Fn(TimeSpan) -> bool,
         is_wanted: impl Fn(&Summary) -> bool,
     ) -> Vec<Candidate> {
-        let IndexReader { index, logs, only, borrowed, .. } = self.reader;
+        let IndexReader { index, logs, only, except, borrowed, .. } = self.reader;
         let index = index.read();
         let own = index.numberings.iter().filter(|(_, numbering)| may_be_wanted(numbering.times)).map(|(id, _)| id);
         let mut candidates = Vec::new();
@@ -84,15 +90,19 @@ impl<'a> Search<'a> {
                 let own = index.numberings.get(id).into_iter().flat_map(|numbering| numbering.summaries());
                 own.chain(borrowed.segments.get(id).map(|segment| &segment.layout.summary))
             };
+            let is_among = |blocks: &BTreeMap<LogNumber, Ranges>| {
+                index.numberings.get(id).zip(blocks.get(&id.log())).is_some_and(|(own, seqs)| own.touches(seqs))
+            };
             let is_visible = logs.as_ref().is_none_or(|logs| logs.contains(&id.log()))
-                && only.as_ref().is_none_or(|only| only.contains(id));
+                && only.as_ref().is_none_or(is_among)
+                && !except.contains(id);
             if is_visible && summaries().any(&is_wanted) {
                 let sample_times = summaries().fold(TimeSpan::default(), |all, part| all.union(part.sample_times));
                 let seqs_end = summaries().map(|part| part.seqs.end).max().unwrap_or(0);
                 candidates.push(Candidate { id: *id, sample_times, seqs_end });
             }
         }
-        candidates.sort_by_key(|candidate| candidate.sample_times.first);
+        candidates.sort_by_key(|candidate| candidate.sample_times.middle());
         candidates
     }
 
@@ -114,6 +124,12 @@ impl<'a> Search<'a> {
         });
         head_pages.search(&mut self.matching, visit);
         for segment in segments.iter().filter(|segment| !segment.layout.summary.defined.is_empty()) {
+            let members = segment.layout.merged.as_ref().map(|merged| merged.members_within(self.member_times));
+            let visit = &mut |defined: DefinedSeries<'_>| {
+                if members.as_ref().is_none_or(|members| members.admits(defined.members)) {
+                    visit(defined);
+                }
+            };
             let searched = definitions::search(&*segment.pages, segment.layout.definitions, &mut self.matching, visit);
             self.tolerate_removal(searched)?;
         }

@@ -8,12 +8,15 @@ use vigil_model::Reader;
 use vigil_promql::StorageError;
 
 use super::buffer::SeriesBuffer;
+use super::sample_pages::{SamplePageReader, StoredChunk};
+use super::samples::HeadChunks;
 use super::search::{Candidate, Search};
 use super::summary::TimeSpan;
-use super::{IndexReader, PageError, Segment, row_list, samples};
+use super::{IndexReader, PageError, Segment, origins, row_list};
 use crate::SeriesKey;
 use crate::format::put_sized;
 use crate::limits::SELECTION_BYTES_MAX;
+use crate::origin::Origin;
 
 /// The memory of a series in a selection, besides its key and references.
 const SERIES_OVERHEAD_BYTES: usize = 128;
@@ -41,7 +44,8 @@ pub(super) struct Sources {
 }
 
 struct NumberingSource {
-    segments: Vec<Arc<Segment>>,
+    segments: Vec<(Arc<Segment>, SamplePageReader)>,
+    head_chunks: BTreeMap<u32, HeadChunks>,
     /// A copy of the selected series' rows in the head, which keeps changing: sized lists of rows.
     head_rows: Vec<u8>,
     /// Where the list of each number begins in `head_rows`, by ascending number.
@@ -64,6 +68,13 @@ impl Selected {
             selected.add_numbering(search, candidate)?;
         }
         Ok(selected)
+    }
+
+    /// Finds the series with samples in the hours that decide among origins.
+    pub(super) fn with_deciding_samples(search: &mut Search<'_>) -> Result<Selected, StorageError> {
+        search.member_times = origins::deciding_times(search.times);
+        let candidates = search.with_samples(search.member_times);
+        Selected::find(search, &candidates)
     }
 
     fn add_numbering(&mut self, search: &mut Search<'_>, candidate: &Candidate) -> Result<(), StorageError> {
@@ -117,6 +128,10 @@ impl Selected {
         }
     }
 
+    pub(super) fn has_deltas(&self) -> bool {
+        self.sources.origins.iter().any(|origin| Origin::parse(origin).is_delta)
+    }
+
     pub(super) fn has_several_origins(&self) -> bool {
         self.series.values().any(|references| references.iter().any(|other| other.origin != references[0].origin))
     }
@@ -146,13 +161,25 @@ impl NumberingSource {
     fn new(search: &Search<'_>, candidate: &Candidate, numbers: &[u32]) -> NumberingSource {
         let mut head_rows = Vec::new();
         let mut head_positions = Vec::new();
+        let mut head_chunks = BTreeMap::new();
         let segments = search.reader().parts(candidate.id, |head| {
             for number in numbers {
                 head_positions.push((*number, head_rows.len() as u32));
                 put_sized(&mut head_rows, head.samples.rows(*number));
+                head_chunks.extend(head.samples.chunks(*number).map(|chunks| (*number, chunks.clone())));
             }
         });
-        NumberingSource { segments, head_rows, head_positions }
+        let with_reader = |segment: Arc<Segment>| {
+            let hours = segment.hours().filter(|_| search.accepts_hours);
+            let reader = SamplePageReader::new(&segment.pages, hours.unwrap_or(segment.layout.samples));
+            (segment, reader)
+        };
+        NumberingSource {
+            segments: segments.into_iter().map(with_reader).collect(),
+            head_chunks,
+            head_rows,
+            head_positions,
+        }
     }
 
     fn read_head(&self, number: u32, out: &mut SeriesBuffer) -> Option<()> {
@@ -165,6 +192,10 @@ impl NumberingSource {
 }
 
 impl Sources {
+    pub(super) fn origin(&self, reference: Reference) -> Origin<'_> {
+        Origin::parse(&self.origins[reference.origin as usize])
+    }
+
     /// Returns where the samples of some ascending numbers of one numbering are.
     pub(super) fn of_numbers(search: &Search<'_>, candidate: &Candidate, numbers: &[u32]) -> Sources {
         Sources { numberings: vec![NumberingSource::new(search, candidate, numbers)], origins: Vec::new() }
@@ -189,17 +220,39 @@ impl Sources {
         times: TimeSpan,
         out: &mut SeriesBuffer,
     ) -> Result<(), StorageError> {
+        self.read_until(search, references, times, out, |_| false)
+    }
+
+    /// Like [`Sources::read`], but may end as soon as `out` has enough.
+    pub(super) fn read_until(
+        &self,
+        search: &mut Search<'_>,
+        references: &[Reference],
+        times: TimeSpan,
+        out: &mut SeriesBuffer,
+        has_enough: impl Fn(&SeriesBuffer) -> bool,
+    ) -> Result<(), StorageError> {
         out.clear();
         for reference in references {
             let source = &self.numberings[reference.numbering as usize];
-            for segment in source.segments.iter().filter(|segment| segment.layout.summary.sample_times.overlaps(times))
-            {
-                search.tolerate_removal(samples::read(
-                    &*segment.pages,
-                    segment.layout.samples,
-                    reference.number,
-                    out,
-                ))?;
+            for (segment, reader) in &source.segments {
+                if !segment.layout.summary.sample_times.overlaps(times) || has_enough(out) {
+                    continue;
+                }
+                let mut add = |stored: StoredChunk<'_>| {
+                    if !segment.has_lost(stored.member) {
+                        out.push_chunk(stored.chunk)?;
+                    }
+                    Some(if has_enough(out) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+                };
+                search.tolerate_removal(reader.each_chunk(reference.number, times, &mut add))?;
+            }
+            let head_chunks = source.head_chunks.get(&reference.number).into_iter().flat_map(|chunks| chunks.iter());
+            for owned in head_chunks.filter(|owned| owned.span.overlaps(times)) {
+                if has_enough(out) {
+                    return Ok(());
+                }
+                out.push_chunk(owned.stored().chunk).ok_or(PageError::Malformed)?;
             }
             source.read_head(reference.number, out).ok_or(PageError::Malformed)?;
         }

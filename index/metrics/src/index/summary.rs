@@ -4,6 +4,9 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 use vigil_model::ranges::Ranges;
+use vigil_promql::Downsampled;
+
+use crate::format::chunk::Outline;
 
 /// The first and last of some times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,6 +23,13 @@ impl Default for TimeSpan {
 }
 
 impl TimeSpan {
+    pub(super) const ALL: TimeSpan = TimeSpan { first: i64::MIN, last: i64::MAX };
+
+    /// Returns the times of the queries that need a chunk.
+    pub(super) fn of_chunk(outline: Outline) -> TimeSpan {
+        TimeSpan { first: outline.first, last: outline.last }.widened(Downsampled::margin(outline.interval))
+    }
+
     pub(super) fn at(time: i64) -> TimeSpan {
         TimeSpan { first: time, last: time }
     }
@@ -30,6 +40,10 @@ impl TimeSpan {
 
     pub(super) fn overlaps(self, other: TimeSpan) -> bool {
         self.first.max(other.first) <= self.last.min(other.last)
+    }
+
+    pub(super) fn middle(self) -> i64 {
+        self.first.midpoint(self.last)
     }
 
     pub(super) fn contains(self, time: i64) -> bool {
@@ -56,6 +70,7 @@ pub(super) struct Summary {
     pub(super) defined: Ranges,
     /// All its rows have lower numbers.
     pub(super) numbers_end: u64,
+    pub(super) is_downsampled: bool,
 }
 
 impl Summary {

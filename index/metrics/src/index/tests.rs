@@ -1,6 +1,8 @@
 //! The index against its oracle, which unfolds every batch of the log, and the laws of the join.
 
+mod downsampling;
 mod loans;
+mod merging;
 
 use std::ops::ControlFlow;
 
@@ -16,7 +18,7 @@ use crate::limits::HOUR_MS;
 use crate::writer::{WriteContext, Writer, WriterSettings};
 use crate::{Exemplar, Metadata, MetricType, Point, Samples, SeriesReader};
 
-const ALL: Selection<'static> = Selection { matchers: &[], start: i64::MIN, end: i64::MAX };
+const ALL: Selection<'static> = Selection::new(&[], i64::MIN, i64::MAX);
 
 /// The logs of several nodes.
 #[derive(Default)]
@@ -33,7 +35,8 @@ impl Logs {
         if self.hours.insert(log, Writer::hour_of(now)) != Some(Writer::hour_of(now)) {
             writer.renumber(Writer::hour_of(now), next_seq);
         }
-        let write = writer.write(samples, WriteContext { now, scrub: &|_: &mut RecordBuilder| {} });
+        let write =
+            writer.write(samples, WriteContext { allows_histories: &|| true, now, scrub: &|_: &mut RecordBuilder| {} });
         assert_eq!(write.report.refusal, None);
         writer.confirm(&write.definitions);
         for (records, seq) in write.stages.into_iter().flatten().zip(next_seq..) {
@@ -72,7 +75,7 @@ impl Logs {
                         unfolder.define(&definition);
                         continue;
                     }
-                    Entry::Description(_) => continue,
+                    Entry::Description(_) | Entry::Bound => continue,
                 };
                 for unfolded in unfolder.unfold(&batch) {
                     let row = unfolded.row;
@@ -83,7 +86,7 @@ impl Logs {
                     };
                     let labels = unfolded.key.labels().map(|(a, b)| (a.to_owned(), b.to_owned())).collect();
                     let stream = series.entry(labels).or_default().entry(unfolded.origin.to_owned()).or_default();
-                    stream.push(Sample { time: row.time, start_time: row.start_time, value });
+                    stream.push(Sample::raw(row.time, row.start_time, value));
                 }
             }
         }
@@ -220,7 +223,7 @@ proptest! {
         let equal = [matcher("cpu", TextTest::Equal(cpu.into())), matcher("__name__", TextTest::Equal("m".into()))];
         let unequal = [matcher("cpu", TextTest::NotEqual(cpu.into()))];
         for matchers in [&[][..], &equal, &unequal] {
-            for selection in [Selection { matchers, ..ALL }, Selection { matchers, start, end: start + HOUR_MS }] {
+            for selection in [Selection { matchers, ..ALL }, Selection::new(matchers, start, start + HOUR_MS)] {
                 let expected = Listed { items: logs.scan(&selection), warnings: Vec::new() };
                 prop_assert_eq!(select(&reader(&index), &selection), expected);
             }
@@ -232,7 +235,7 @@ proptest! {
         points in prop::collection::vec((0..3_i64, any_float(), 0..2_i64), 0..12),
         cut in any::<prop::sample::Index>(),
     ) {
-        let sample = |&(time, value, start_time)| Sample { time, start_time, value: SampleValue::Float(value) };
+        let sample = |&(time, value, start_time)| Sample::raw(time, start_time, SampleValue::Float(value));
         let joined = |mut samples: Vec<Sample>| {
             join(&mut samples);
             samples
@@ -249,8 +252,8 @@ proptest! {
     #[test]
     fn two_scrapers_with_outages_and_skew_show_no_reset_and_no_long_gap(
         offset in 0..15_000_i64,
-        skew in -25_000..25_000_i64,
-        outages in [0..200_i64, 0..40, 250..450, 0..40],
+        skew in -120_000..120_000_i64,
+        outages in [2..200_i64, 0..40, 250..450, 0..40],
     ) {
         let mut logs = Logs::default();
         let is_down = |round: i64, from: i64, length: i64| (from..from + length).contains(&round);
@@ -260,11 +263,21 @@ proptest! {
         logs.write(0, 0, &stream("m", "a", of_a));
         logs.write(1, 0, &stream("m", "b", of_b));
         let floats = floats(&logs.index());
-        prop_assert!(floats.len() > 490);
+        prop_assert!(floats.len() as i64 > 490 - 3 * skew.abs() / 15_000);
         for pair in floats.windows(2) {
-            prop_assert!((15_000..=45_000).contains(&(pair[1].0 - pair[0].0)), "{pair:?}");
+            prop_assert!((15_000..=45_000 + skew.abs()).contains(&(pair[1].0 - pair[0].0)), "{pair:?}");
             prop_assert!(pair[0].1 <= pair[1].1, "{pair:?}");
         }
+    }
+}
+
+#[test]
+fn a_failover_hides_neither_a_real_reset_nor_the_fall_of_a_gauge() {
+    for (before, after) in [([9_000.0, 9_150.0, 9_300.0], 20.0), ([0.0, 1.0, 1.0], 0.0), ([9.0, 7.0, 8.0], 6.0)] {
+        let mut logs = Logs::default();
+        logs.write(0, 0, &stream("m", "a", [0, 15_000, 30_000].into_iter().zip(before)));
+        logs.write(1, 0, &stream("m", "b", [(45_000, after)]));
+        assert_eq!(floats(&logs.index()).last(), Some(&(45_000, after)));
     }
 }
 

@@ -1,6 +1,6 @@
 //! Translates OpenTelemetry's metrics into samples, as Prometheus does by default.
 //!
-//! Deltas are refused, because adding them up needs one process that sees all of them.
+//! Deltas are stored as they come. Only a query sees all of them, so it adds them up.
 
 mod names;
 mod point;
@@ -17,6 +17,7 @@ use vigil_ingest::protocols::otlp::metrics::{
 use self::names::NamelessAttribute;
 use self::target::Target;
 use crate::push::{Collector, HistogramError, PushError, Pushed, Reserve, shortened};
+use crate::samples::Sender;
 use crate::{Metadata, MetricType};
 
 /// A decoded request.
@@ -48,21 +49,22 @@ enum Failure {
     NoValue,
     #[error("it has no aggregation temporality")]
     NoTemporality,
-    #[error(
-        "deltas are not accepted; set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative, or add the \
-         collector's deltatocumulative processor"
-    )]
-    Delta,
 }
 
-/// Decodes a decompressed request.
-pub fn decode(encoding: Encoding, body: &[u8], reserve: Reserve<'_>) -> Result<Request, PushError> {
+/// Decodes a decompressed request. The attributes of resources that are `promoted` become labels.
+pub fn decode(
+    encoding: Encoding,
+    body: &[u8],
+    promoted: &[String],
+    reserve: Reserve<'_>,
+) -> Result<Request, PushError> {
     let mut export = MetricsExport::open(encoding, body)?;
     let mut translator = Translator { collector: Collector::new(reserve), target: Ok(Target::default()), points: 0 };
     while let Some(item) = export.next_item()? {
         match item {
             Item::Resource(attributes) => {
-                let next = attributes.map_err(Failure::from).and_then(|attributes| Ok(Target::of(attributes)?));
+                let next =
+                    attributes.map_err(Failure::from).and_then(|attributes| Ok(Target::of(attributes, promoted)?));
                 if let Ok(previous) = std::mem::replace(&mut translator.target, next) {
                     previous.add_info(&mut translator.collector)?;
                 }
@@ -86,6 +88,7 @@ struct Translator<'c> {
 impl Translator<'_> {
     fn metric(&mut self, mut metric: Metric<'_>) -> Result<(), PushError> {
         let name = family_name(&metric);
+        let first_series = self.collector.pushed.samples.series().len();
         let mut has_samples = false;
         while let Some(point) = metric.next_point() {
             self.points += 1;
@@ -97,6 +100,11 @@ impl Translator<'_> {
                     .pushed
                     .refuse(1, || format!("metric {:?}: {}", shortened(&metric.name), shortened(&failure.to_string()))),
             }
+        }
+        if has_samples && let Ok(target) = &mut self.target {
+            let is_delta = has_temporality(&metric) && matches!(metric.temporality, Temporality::Delta);
+            let sender = Sender { resource: target.resource(&mut self.collector)?, is_delta };
+            self.collector.set_sender(first_series, sender)?;
         }
         match name {
             Ok(family) if has_samples => self.collector.add_metadata(metadata(family, metric)),
@@ -111,7 +119,7 @@ impl Translator<'_> {
         })?;
         let name = name.as_ref().map_err(Failure::clone)?;
         let target = self.target.as_mut().map_err(|failure| failure.clone())?;
-        let time = point::add(&mut self.collector, name, &target.identity, point)?;
+        let time = point::add(&mut self.collector, name, target, point)?;
         target.observe(time);
         Ok(())
     }
@@ -119,13 +127,14 @@ impl Translator<'_> {
 
 /// Returns the translated name, or why all points of the metric are refused.
 fn family_name(metric: &Metric<'_>) -> Result<String, Failure> {
-    match (metric.kind, metric.temporality) {
-        (MetricKind::Gauge | MetricKind::Summary, _) | (_, Temporality::Cumulative) => {
-            names::metric_name(&metric.name, &metric.unit, metric.kind).ok_or(Failure::NoName)
-        }
-        (_, Temporality::Delta) => Err(Failure::Delta),
-        (_, Temporality::Unspecified) => Err(Failure::NoTemporality),
+    if has_temporality(metric) && matches!(metric.temporality, Temporality::Unspecified) {
+        return Err(Failure::NoTemporality);
     }
+    names::metric_name(&metric.name, &metric.unit, metric.kind).ok_or(Failure::NoName)
+}
+
+fn has_temporality(metric: &Metric<'_>) -> bool {
+    !matches!(metric.kind, MetricKind::Gauge | MetricKind::Summary)
 }
 
 fn metadata(family: String, metric: Metric<'_>) -> Metadata {

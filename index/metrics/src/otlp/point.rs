@@ -7,6 +7,7 @@ use vigil_promql::{Bucket, Histogram, Label, LabelSet, Layout, METRIC_NAME, Rese
 
 use super::Failure;
 use super::names::labels_of;
+use super::target::Target;
 use crate::push::{Collector, HistogramError, PushError, SCHEMAS, Wholeness, check_histogram, merge_buckets};
 use crate::{Point, SeriesIndex};
 
@@ -19,13 +20,18 @@ const EXEMPLAR_CHARS_MAX: usize = 128;
 pub(super) fn add(
     collector: &mut Collector<'_>,
     name: &str,
-    identity: &LabelSet,
+    target: &Target,
     point: DataPoint,
 ) -> Result<i64, Failure> {
     if point.time_unix_nano == 0 {
         return Err(Failure::NoTime);
     }
     let mut labels = labels_of(point.attributes)?;
+    // As in Prometheus, an attribute of the point wins over one of its resource.
+    for (name, value) in &target.promoted {
+        labels.entry(name.clone()).or_insert_with(|| value.clone());
+    }
+    let identity = &target.identity;
     labels.remove(METRIC_NAME);
     labels.retain(|name, _| !identity.contains_key(name));
     let mut writer = PointWriter {

@@ -20,13 +20,18 @@ pub(super) struct Target {
     pub(super) identity: LabelSet,
     /// The resource's other attributes.
     details: LabelSet,
+    /// The attributes that become labels of every series.
+    pub(super) promoted: LabelSet,
+    /// The position of `details` among the resources of the samples, once a series needs it.
+    resource: Option<usize>,
     /// The time of the earliest point in each period, so that every point finds `target_info` when it looks back.
     earliest_by_period: BTreeMap<i64, i64>,
     latest_time: i64,
 }
 
 impl Target {
-    pub(super) fn of(attributes: Attributes) -> Result<Target, NamelessAttribute> {
+    pub(super) fn of(attributes: Attributes, promoted: &[String]) -> Result<Target, NamelessAttribute> {
+        let promoted = labels_of(attributes.iter().filter(|(name, _)| promoted.contains(name)).cloned().collect())?;
         let mut namespace = None;
         let mut service = None;
         let mut identity = LabelSet::new();
@@ -46,7 +51,15 @@ impl Target {
             let prefix = namespace.map(|namespace| format!("{namespace}/")).unwrap_or_default();
             identity.insert("job".to_owned(), prefix + &service);
         }
-        Ok(Target { identity, details: labels_of(others)?, ..Target::default() })
+        Ok(Target { identity, promoted, details: labels_of(others)?, ..Target::default() })
+    }
+
+    /// Returns the position of its resource; `None` if `job` and `instance` say all about it.
+    pub(super) fn resource(&mut self, collector: &mut Collector<'_>) -> Result<Option<usize>, PushError> {
+        if self.resource.is_none() && !self.details.is_empty() {
+            self.resource = Some(collector.add_resource(&self.details)?);
+        }
+        Ok(self.resource)
     }
 
     /// Records that the target has a point at this time.

@@ -14,7 +14,7 @@ fn decoded(resource: &[(&str, &str)], metrics: &str) -> Result<Request, PushErro
     let body = format!(
         r#"{{"resourceMetrics":[{{"resource":{{"attributes":[{attributes}]}},"scopeMetrics":[{{"metrics":[{metrics}]}}]}}]}}"#
     );
-    decode(Encoding::Json, body.as_bytes(), &mut |_| true)
+    decode(Encoding::Json, body.as_bytes(), &[], &mut |_| true)
 }
 
 fn text_of(metrics: &str) -> String {
@@ -98,19 +98,6 @@ fn summaries_become_quantiles() {
 }
 
 #[test]
-fn deltas_are_refused_with_a_hint_and_other_points_go_on() {
-    let metrics = r#"{"name":"hits","sum":{"aggregationTemporality":1,"dataPoints":[{TIMES,"asInt":1},{TIMES,"asInt":2}]}},
-        {"name":"load","gauge":{"dataPoints":[{TIMES,"asDouble":0.5}]}}"#;
-    let request = decoded(&[], metrics).unwrap();
-    assert_eq!(request.points, 3);
-    expect![[r#"
-        load{}: 0.5 at 5 since 1
-        # load gauge "" ""
-        refused 2: metric "hits": deltas are not accepted; set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative, or add the collector's deltatocumulative processor
-    "#]].assert_eq(&shown(&request.pushed));
-}
-
-#[test]
 fn invalid_points_are_refused() {
     let texts = [
         r#"{"name":"a","gauge":{"dataPoints":[{"asDouble":1}]}}"#,
@@ -137,5 +124,5 @@ fn invalid_points_are_refused() {
 fn a_misspelt_list_or_another_signal_refuses_the_request() {
     assert!(decoded(&[], r#"{"name":"a","gauge":{"data_points":[]}}"#).is_err());
     assert!(decoded(&[], r#"{"name":"a","exponential_histogram":{}}"#).is_err());
-    assert!(decode(Encoding::Json, br#"{"resourceLogs":[]}"#, &mut |_| true).is_err());
+    assert!(decode(Encoding::Json, br#"{"resourceLogs":[]}"#, &[], &mut |_| true).is_err());
 }

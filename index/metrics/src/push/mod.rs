@@ -10,6 +10,7 @@ use std::fmt::{Display, Write};
 
 use vigil_promql::{Bucket, Histogram, Label, LabelSet, Layout, METRIC_NAME};
 
+use crate::samples::{Sender, memory_of_labels};
 use crate::{Exemplar, LabelError, Metadata, Point, Refusal, Samples, SeriesIndex, WriteReport};
 
 pub(crate) use self::histogram::{HistogramError, SCHEMAS, Wholeness, check_histogram, merge_buckets};
@@ -152,6 +153,23 @@ impl<'a> Collector<'a> {
         let exemplar = Exemplar { labels, time, value };
         self.charge(exemplar.memory_bytes())?;
         self.pushed.samples.exemplars.push((series, exemplar));
+        Ok(())
+    }
+
+    /// Returns the position of the resource.
+    pub(crate) fn add_resource(&mut self, attributes: &LabelSet) -> Result<usize, PushError> {
+        self.charge(memory_of_labels(attributes))?;
+        let resources = &mut self.pushed.samples.resources;
+        resources.push(attributes.clone());
+        Ok(resources.len() - 1)
+    }
+
+    /// Sets the sender of the series from `first` on.
+    pub(crate) fn set_sender(&mut self, first: usize, sender: Sender) -> Result<(), PushError> {
+        let end = self.pushed.samples.series().len();
+        self.charge((end - first) * size_of::<Sender>())?;
+        self.pushed.samples.senders.resize(first, Sender::default());
+        self.pushed.samples.senders.resize(end, sender);
         Ok(())
     }
 

@@ -21,6 +21,7 @@ impl Pushed {
         let histograms = std::mem::take(&mut given.histograms);
         let exemplars = std::mem::take(&mut given.exemplars);
         let mut metadata = std::mem::take(&mut given.metadata);
+        let accepted = Samples { resources: std::mem::take(&mut given.resources), ..Samples::default() };
         let mut gate = Gate {
             filter,
             now,
@@ -28,7 +29,7 @@ impl Pushed {
             new_indexes: vec![None; given.series().len()],
             labels: Vec::new(),
             names: BTreeSet::new(),
-            accepted: Pushed { samples: Samples::default(), refusal: self.refusal },
+            accepted: Pushed { samples: accepted, refusal: self.refusal },
         };
         for point in floats {
             if let Some(series) = gate.admit(point.series, point.time, Some(point.value), 1) {
@@ -78,6 +79,7 @@ impl Gate<'_> {
         if self.new_indexes[series.0].is_none() {
             self.names.extend(self.labels.iter().find(|(name, _)| *name == METRIC_NAME).map(|(_, value)| *value));
             self.new_indexes[series.0] = self.accepted.samples.add_series(&mut self.labels).ok();
+            self.accepted.samples.senders.extend(self.given.senders.get(series.0));
         }
         self.new_indexes[series.0]
     }

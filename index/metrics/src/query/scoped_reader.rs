@@ -139,7 +139,7 @@ impl<'a> ScopedReader<'a> {
     ) -> Option<(&SpanSeries<'a>, Selection<'m>)> {
         let spans = self.of_spans.as_ref().filter(|_| span_series::is_selected_by(matchers))?;
         let TimeSpan { start, end } = times.possible()?;
-        Some((spans, Selection { matchers, start, end }))
+        Some((spans, Selection::new(matchers, start, end)))
     }
 
     /// Reads with the scope added to `matchers`. Returns `None` if no sample can have one of these times.
@@ -153,9 +153,9 @@ impl<'a> ScopedReader<'a> {
         let earlier = self.times_read.get().unwrap_or(TimeSpan { start, end });
         self.times_read.set(Some(TimeSpan { start: earlier.start.min(start), end: earlier.end.max(end) }));
         if self.scope.is_unlimited() {
-            return read(&Selection { matchers, start, end }).map(Some);
+            return read(&Selection::new(matchers, start, end)).map(Some);
         }
-        read(&Selection { matchers: &[matchers, self.scope.matchers()].concat(), start, end }).map(Some)
+        read(&Selection::new(&[matchers, self.scope.matchers()].concat(), start, end)).map(Some)
     }
 }
 
@@ -166,8 +166,11 @@ impl Storage for ScopedReader<'_> {
         visit: &mut dyn FnMut(Run<'_>) -> ControlFlow<()>,
     ) -> Result<Vec<String>, StorageError> {
         let times = TimeSpan { start: selection.start, end: selection.end };
+        let select = |scoped: &Selection<'_>, visit: &mut dyn FnMut(Run<'_>) -> ControlFlow<()>| {
+            self.reader.select(&Selection { demand: selection.demand, ..*scoped }, visit)
+        };
         let Some((spans, of_spans)) = self.span_selection(selection.matchers, times) else {
-            let warnings = self.read(selection.matchers, times, |scoped| self.reader.select(scoped, visit))?;
+            let warnings = self.read(selection.matchers, times, |scoped| select(scoped, visit))?;
             return Ok(warnings.unwrap_or_default());
         };
         // If Tempo or a collector writes a metric of the same name, the computed one would count every call again.
@@ -178,7 +181,7 @@ impl Storage for ScopedReader<'_> {
             flow = visit(run);
             flow
         };
-        let warnings = self.read(selection.matchers, times, |scoped| self.reader.select(scoped, &mut visit_stored))?;
+        let warnings = self.read(selection.matchers, times, |scoped| select(scoped, &mut visit_stored))?;
         let mut warnings = warnings.unwrap_or_default();
         if flow.is_continue() {
             warnings.extend(spans.select(&of_spans, &mut |run| {

@@ -104,7 +104,8 @@ impl WantedSeries {
         let mut unreadable = 0;
         for (batch_number, record) in (1..).zip(records.iter()) {
             let Some(record) = record else { continue };
-            if format::is_definition(&record) || !record_times.contains(record.time()) {
+            let may_have_times = record_times.contains(record.time()) || format::is_history(&record);
+            if format::is_definition(&record) || !may_have_times {
                 continue;
             }
             let batch = match format::decode(&record) {

@@ -40,7 +40,7 @@ impl Log {
     }
 
     fn write_samples(&mut self, samples: &Samples) {
-        let write = self.writer.write(samples, WriteContext { now: 0, scrub: &|_| {} });
+        let write = self.writer.write(samples, WriteContext { allows_histories: &|| true, now: 0, scrub: &|_| {} });
         self.writer.confirm(&write.definitions);
         self.bodies.extend(write.stages.into_iter().flatten());
     }

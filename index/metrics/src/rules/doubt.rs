@@ -132,7 +132,7 @@ pub fn abandoned_series(
     let matchers = dependency.matchers;
     let mut last_times: BTreeMap<LabelSet, i64> = BTreeMap::new();
     let start = cut_off.start - dependency.range_ms.max(CURRENT_MS);
-    member.select(&Selection { matchers, start, end: cut_off.end }, &mut |run| {
+    member.select(&Selection::new(matchers, start, cut_off.end), &mut |run| {
         let last = LastSample::of(&run, start, cut_off.end);
         if let Some(last) = last.filter(|last| !last.is_stale) {
             last_times.insert(label_set(&run), last.time);
@@ -143,7 +143,7 @@ pub fn abandoned_series(
         return Ok(BTreeSet::new());
     }
     let recent = now - Options::default().lookback;
-    remove_continued(all, &Selection { matchers, start: recent, end: now }, &mut last_times)?;
+    remove_continued(all, &Selection::new(matchers, recent, now), &mut last_times)?;
 
     // A series may have been continued and have ended since. Asking only for the targets that are left avoids reading
     // the samples of all others for the whole outage.
@@ -155,7 +155,7 @@ pub fn abandoned_series(
     for target in targets {
         let mut of_target = matchers.to_vec();
         of_target.push(LabelMatcher { label: TARGET_LABEL.to_owned(), test: TextTest::Equal(target) });
-        remove_continued(all, &Selection { matchers: &of_target, start, end: recent }, &mut last_times)?;
+        remove_continued(all, &Selection::new(&of_target, start, recent), &mut last_times)?;
     }
     Ok(last_times.into_keys().collect())
 }

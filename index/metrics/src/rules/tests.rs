@@ -301,7 +301,7 @@ impl Storage for Instances<'_> {
             let values = vec![1.0; times.len()];
             let floats = Column { times: &times, values: &values, start_times: &[] };
             let labels = [("__name__", "x"), ("instance", *instance)];
-            if visit(Run { labels: &labels, floats, histograms: Column::default() }).is_break() {
+            if visit(Run::new(&labels, floats, Column::default())).is_break() {
                 break;
             }
         }

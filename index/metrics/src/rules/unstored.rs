@@ -70,13 +70,16 @@ impl Storage for Overlay<'_> {
         let warnings = match self.stored {
             None => Vec::new(),
             Some(stored) if selected.is_empty() => return stored.select(selection, visit),
-            Some(stored) => stored.select(selection, &mut |run| {
-                match selected.get_mut(&label_set(&run)) {
-                    Some(samples) => add_run(&run, samples),
-                    None => flow = visit(run),
-                }
-                flow
-            })?,
+            // A timeline cannot hold the sums of downsampled samples.
+            Some(stored) => {
+                stored.select(&Selection::new(selection.matchers, selection.start, selection.end), &mut |run| {
+                    match selected.get_mut(&label_set(&run)) {
+                        Some(samples) => add_run(&run, samples),
+                        None => flow = visit(run),
+                    }
+                    flow
+                })?
+            }
         };
         for (labels, samples) in selected {
             if flow.is_break() {
@@ -111,5 +114,6 @@ fn visit_timeline(
         labels: &labels,
         floats: Column { times: &floats.0, values: &floats.1, start_times: &[] },
         histograms: Column { times: &histograms.0, values: &histograms.1, start_times: &[] },
+        provenance: Default::default(),
     })
 }

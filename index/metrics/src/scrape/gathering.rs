@@ -25,6 +25,10 @@ impl Gathering {
         self.rounds
     }
 
+    pub fn samples(&self) -> usize {
+        self.samples.counts().samples()
+    }
+
     pub fn add(&mut self, round: Samples) {
         self.rounds += 1;
         if self.rounds == 1 {
@@ -40,6 +44,8 @@ impl Gathering {
             indexes.push(if is_same { SeriesIndex(position) } else { gathered.add_key(key) });
         }
         gathered.floats.extend(round.floats.iter().map(|point| Point { series: indexes[point.series.0], ..*point }));
+        let histograms = round.histograms.into_iter();
+        gathered.histograms.extend(histograms.map(|point| Point { series: indexes[point.series.0], ..point }));
         for (series, exemplar) in round.exemplars {
             gathered.exemplars.push((indexes[series.0], exemplar));
         }

@@ -36,6 +36,12 @@ pub struct Scraped {
     pub(super) exposed: usize,
 }
 
+impl Scraped {
+    pub fn series(&self) -> usize {
+        self.ends_with_marker.len()
+    }
+}
+
 /// Why a response yields no samples.
 #[derive(Debug, thiserror::Error)]
 pub enum ResponseError {

@@ -25,6 +25,8 @@ pub struct Rounds {
     previous: Samples,
     /// For each of them, whether it gets a stale marker when it leaves.
     ends_with_marker: Vec<bool>,
+    /// Whether they are distinct, and none has the name of one of the [`REPORT_SERIES`].
+    is_plain: bool,
 }
 
 impl Rounds {
@@ -33,8 +35,27 @@ impl Rounds {
         let is_up = scraped.is_some();
         let Scraped { samples: current, ends_with_marker, exposed } = scraped.unwrap_or_default();
         let relabelled = current.counts().samples();
-        let mut round = without_duplicates(&current);
+        // Nearly every scrape has the series of the one before, in the same order.
+        let is_unchanged =
+            self.is_plain && current.keys == self.previous.keys && current.key_ends == self.previous.key_ends;
+        let (mut round, added) = if is_unchanged { (current, 0) } else { self.compare(&current, time) };
+        self.ends_with_marker = ends_with_marker;
 
+        let report =
+            [f64::from(u8::from(is_up)), duration.as_secs_f64(), exposed as f64, relabelled as f64, added as f64];
+        for (name, value) in REPORT_SERIES.into_iter().zip(report) {
+            let series = add_target_series(&mut round, target, name);
+            // A target's own `up` counts, as in Prometheus.
+            if self.is_plain || !self.previous.series().any(|key| key == round.key(series)) {
+                round.add_float(series, time, value);
+            }
+        }
+        round
+    }
+
+    /// Remembers the series of a scrape. Returns its distinct samples with stale markers, and the number of new series.
+    fn compare(&mut self, current: &Samples, time: i64) -> (Samples, usize) {
+        let mut round = without_duplicates(current);
         // lookup only: which series are in this round
         let present: HashSet<SeriesKey<'_>> = current.series().collect();
         // lookup only: which series were in the previous round
@@ -51,20 +72,16 @@ impl Rounds {
                 round.add_float(series, time, STALE);
             }
         }
-        let report =
-            [f64::from(u8::from(is_up)), duration.as_secs_f64(), exposed as f64, relabelled as f64, added as f64];
-        for (name, value) in REPORT_SERIES.into_iter().zip(report) {
-            let series = add_target_series(&mut round, target, name);
-            // A target's own `up` counts, as in Prometheus.
-            if !present.contains(&round.key(series)) {
-                round.add_float(series, time, value);
-            }
-        }
-
+        let is_report = |key: SeriesKey<'_>| REPORT_SERIES.map(str::as_bytes).contains(&key.value(METRIC_NAME));
+        self.is_plain = present.len() == current.series().len() && !current.series().any(is_report);
         self.previous = Samples::default();
         current.series().for_each(|key| _ = self.previous.add_key(key));
-        self.ends_with_marker = ends_with_marker;
-        round
+        (round, added)
+    }
+
+    /// Returns the number of series of the last scrape.
+    pub fn series(&self) -> usize {
+        self.ends_with_marker.len()
     }
 
     /// Returns the stale markers for a target that is no longer configured.

@@ -29,6 +29,10 @@ const SHARED: &str = "__shared__";
 
 /// How late a scrape may begin and count as punctual, however short its interval.
 const JITTER_MS: i64 = 20;
+/// From this interval on, targets are scraped and written in groups.
+const GROUPED_INTERVAL_MS_MIN: i64 = 5_000;
+/// How long samples wait for those of other targets.
+const WRITE_DELAY_MS_MAX: i64 = 5_000;
 /// Characters of an address that a message shows.
 const SHOWN_CHARS_MAX: usize = 200;
 
@@ -186,6 +190,8 @@ impl Target {
     pub fn next_time(&self, now: i64) -> i64 {
         let interval = self.interval_ms();
         let offset = (self.id.0 % interval.unsigned_abs()) as i64;
+        // Waking a node costs more than a small scrape, so the targets of one second go together.
+        let offset = if interval >= GROUPED_INTERVAL_MS_MIN { offset - offset % 1_000 } else { offset };
         now + interval - (now - offset).rem_euclid(interval)
     }
 
@@ -204,6 +210,16 @@ impl Target {
     pub fn sample_time(&self, due: i64, now: i64) -> i64 {
         let tolerance = (self.interval_ms() / 50).max(JITTER_MS);
         if (now - due).abs() <= tolerance { due } else { now }
+    }
+
+    /// Returns when to write samples that are ready at `now`. Targets share these times, and so a block and its sync.
+    pub fn write_time(&self, now: i64) -> i64 {
+        if self.interval_ms() < GROUPED_INTERVAL_MS_MIN {
+            return now;
+        }
+        let period = (self.interval_ms() / 3).min(WRITE_DELAY_MS_MAX) / 1_000 * 1_000;
+        // Half a second after a group of scrapes, most of them are done.
+        now + (500 - now).rem_euclid(period)
     }
 
     pub fn interval_ms(&self) -> i64 {

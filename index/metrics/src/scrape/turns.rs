@@ -106,7 +106,7 @@ impl LeaseTable {
         let matchers = [equal(METRIC_NAME, LEASE_METRIC.to_owned()), equal(INTERVAL_LABEL, interval_ms.to_string())];
         let start = now - length_ms(interval_ms, Gathering::rounds_per_write(ROUNDS_MAX, interval_ms));
         let mut table = LeaseTable::default();
-        storage.select(&Selection { matchers: &matchers, start, end: now }, &mut |run| {
+        storage.select(&Selection::new(&matchers, start, now), &mut |run| {
             let label =
                 |wanted: &str| run.labels.iter().find(|(name, _)| *name == wanted).map_or("", |(_, value)| *value);
             let recent = run.floats.between(start, now);

@@ -128,7 +128,7 @@ impl Storage for SpanSeries<'_> {
             let labels: Vec<_> = series.labels.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
             let (times, values): (Vec<i64>, Vec<f64>) = series.samples(&steps).into_iter().unzip();
             let floats = Column { times: &times, values: &values, start_times: &[] };
-            if visit(Run { labels: &labels, floats, histograms: Column::default() }).is_break() {
+            if visit(Run::new(&labels, floats, Column::default())).is_break() {
                 break;
             }
         }

@@ -1,7 +1,7 @@
 //! Checks and scrubs the labels of a series that is to be defined.
 
 use vigil_model::{RecordBuilder, Value};
-use vigil_promql::Label;
+use vigil_promql::{Label, LabelSet};
 
 use super::refusal::Reason;
 use super::{Writer, WriterSettings};
@@ -65,6 +65,18 @@ impl Writer {
         }
         values.join(",")
     }
+}
+
+/// Returns the same hash on every node. It has no key, so it must not depend on secrets.
+pub(super) fn hash_of_resource(attributes: &LabelSet, scrub: &dyn Fn(&mut RecordBuilder)) -> String {
+    let mut fields = RecordBuilder::new();
+    attributes.iter().for_each(|(name, value)| fields.push(name, Value::Str(value)));
+    scrub(&mut fields);
+    let mut hashed = Vec::new();
+    for (name, value) in fields.iter() {
+        crate::key::put_label((name, value.as_str().unwrap_or_default()), &mut hashed);
+    }
+    blake3::hash(&hashed).to_hex()[..12].to_owned()
 }
 
 fn check(labels: &[Label<'_>], settings: &WriterSettings) -> Result<(), Reason> {

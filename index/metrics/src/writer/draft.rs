@@ -1,17 +1,25 @@
 //! One write in the making: its definitions, its rows, and what was refused.
 
+use std::collections::BTreeSet;
+
 use vigil_model::limits::{BODY_BYTES_MAX, SUBMISSION_RECORDS_MAX};
 use vigil_model::{RecordBuilder, Records, Timestamp, Value};
 use vigil_promql::{Histogram, METRIC_NAME};
 
+use super::definition::hash_of_resource;
 use super::numbering::Standing;
 use super::refusal::{Reason, offender, shortened};
 use super::reserve::Claim;
 use super::{Unconfirmed, Write, WriteContext, Writer};
-use crate::format::{self, Row, RowValue, batch, exemplar, histogram};
+use crate::format::history::HistoryWriter;
+use crate::format::{self, Row, RowValue, batch, chunk, exemplar, histogram};
 use crate::key::write_key;
-use crate::limits::{DESCRIPTIONS_MAX, HELP_BYTES_MAX, ROW_BYTES_MAX, TIMES};
+use crate::limits::{BATCH_SPAN_MS, DESCRIPTIONS_MAX, HELP_BYTES_MAX, ROW_BYTES_MAX, TIMES};
+use crate::origin::Origin;
 use crate::{Exemplar, Metadata, Point, Refusal, Samples, SeriesIndex, WriteReport};
+
+/// From this many samples of each series on, a history is smaller than batches.
+const HISTORY_ROWS_MIN: usize = 8;
 
 /// What became of a series of the samples.
 #[derive(Clone, Copy)]
@@ -28,6 +36,8 @@ pub(super) struct Draft<'a> {
     context: WriteContext<'a>,
     /// By [`SeriesIndex`].
     admissions: Vec<Admission>,
+    /// The hash of each resource of the samples.
+    resources: Vec<String>,
     /// Definitions and descriptions.
     definitions: Records,
     unconfirmed: Unconfirmed,
@@ -45,6 +55,7 @@ impl<'a> Draft<'a> {
             samples,
             context,
             admissions: vec![Admission::Open; samples.series().len()],
+            resources: samples.resources.iter().map(|resource| hash_of_resource(resource, context.scrub)).collect(),
             definitions: Records::new(),
             report: WriteReport::default(),
             message: None,
@@ -80,12 +91,20 @@ impl<'a> Draft<'a> {
 
         let mut batches = Records::new();
         let (sample_rows, exemplar_rows) = rows.split_at_mut(written_samples);
-        self.push_batches(sample_rows, &mut batches);
+        let mut histories = Vec::new();
+        if is_history(sample_rows) && (self.context.allows_histories)() {
+            histories = self.histories(sample_rows);
+        } else {
+            self.push_batches(sample_rows, &mut batches);
+        }
         // An exemplar has texts. In a record of its own, it can be erased without any sample.
         exemplar_rows.chunks_mut(1).for_each(|row| self.push_batches(row, &mut batches));
         let refused = samples.floats.len() + samples.histograms.len() - written_samples;
         self.report.refusal = self.message.map(|message| Refusal { samples: refused, message });
-        Write { stages: stages(self.definitions, &batches), report: self.report, definitions: self.unconfirmed }
+        let mut stages = stages(self.definitions, &batches);
+        stages.push(histories);
+        stages.retain(|stage| !stage.is_empty());
+        Write { stages, report: self.report, definitions: self.unconfirmed }
     }
 
     /// Returns `None` if the sample is refused.
@@ -113,7 +132,10 @@ impl<'a> Draft<'a> {
     fn admit(&mut self, series: SeriesIndex) -> Result<u32, Reason> {
         let samples = self.samples;
         let key = samples.key(series);
-        let fingerprint = self.writer.fingerprint(&[samples.origin.as_bytes(), key.as_bytes()]);
+        let sender = samples.senders.get(series.0).copied().unwrap_or_default();
+        let resource = sender.resource.map_or("", |position| &self.resources[position]);
+        let parts = [samples.origin.as_bytes(), resource.as_bytes(), &[u8::from(sender.is_delta)], key.as_bytes()];
+        let fingerprint = self.writer.fingerprint(&parts);
         let is_new = match self.writer.numbering.standing(&fingerprint) {
             Standing::Defined(number) => return Ok(number),
             Standing::Undefined => false,
@@ -128,7 +150,8 @@ impl<'a> Draft<'a> {
             return Err(Reason::TooManySeries(series_max));
         }
         let number = self.writer.numbering.number_for(&fingerprint).ok_or(Reason::TooManySeries(series_max))?;
-        let origin = self.writer.stored_labels(key, &samples.origin, self.context.scrub, &mut self.fields)?;
+        let replica = self.writer.stored_labels(key, &samples.origin, self.context.scrub, &mut self.fields)?;
+        let origin = Origin { replica: &replica, resource, is_delta: sender.is_delta }.to_string();
         let is_inherited = may_be_inherited && self.take_inherited(&origin);
         if lacks_place && !is_inherited {
             return Err(Reason::TooManySeries(series_max));
@@ -208,6 +231,15 @@ impl<'a> Draft<'a> {
         scrubbed[..end].to_owned()
     }
 
+    fn histories(&self, rows: &mut [Row<'_>]) -> Vec<Records> {
+        rows.sort_by_key(|row| (row.number, row.time));
+        let mut writer = HistoryWriter::new(self.writer.numbering(), 0);
+        for rows in rows.chunk_by(|a, b| a.number == b.number) {
+            chunk::encode(rows, &[], &mut |outline, chunk| writer.add_chunk(rows[0].number, outline, chunk));
+        }
+        writer.finish()
+    }
+
     fn push_batches(&mut self, rows: &mut [Row<'_>], batches: &mut Records) {
         // The sort is stable: series got their numbers in the order of arrival, so that order has the longest runs.
         rows.sort_by_key(|row| row.time);
@@ -221,6 +253,15 @@ impl<'a> Draft<'a> {
             rest = &rest[count..];
         }
     }
+}
+
+/// Whether rows cover a longer time than a batch can, with many of each series.
+fn is_history(rows: &[Row<'_>]) -> bool {
+    if rows.iter().all(|row| (row.time - rows[0].time).abs() <= BATCH_SPAN_MS) {
+        return false;
+    }
+    let numbers: BTreeSet<u32> = rows.chunk_by(|a, b| a.number == b.number).map(|run| run[0].number).collect();
+    rows.len() >= HISTORY_ROWS_MIN * numbers.len()
 }
 
 fn histogram_bytes(histogram: &Histogram) -> Result<Vec<u8>, Reason> {
@@ -246,7 +287,6 @@ fn stages(mut definitions: Records, batches: &Records) -> Vec<Vec<Records>> {
         stages.push(submissions(&definitions));
         stages.push(submissions(batches));
     }
-    stages.retain(|stage| !stage.is_empty());
     stages
 }
 

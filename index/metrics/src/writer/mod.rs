@@ -31,6 +31,8 @@ pub struct WriterSettings {
     pub label_value_bytes_max: usize,
     /// The labels that give a pushed series its origin, and are taken off it.
     pub replica_labels: Vec<String>,
+    /// The attributes of OpenTelemetry's resources that become labels.
+    pub resource_labels: Vec<String>,
 }
 
 impl Default for WriterSettings {
@@ -41,6 +43,7 @@ impl Default for WriterSettings {
             label_name_bytes_max: 256,
             label_value_bytes_max: 4_096,
             replica_labels: vec!["__replica__".to_owned(), "prometheus_replica".to_owned()],
+            resource_labels: Vec::new(),
         }
     }
 }
@@ -51,6 +54,8 @@ pub struct WriteContext<'a> {
     pub now: i64,
     /// Masks secrets in fields.
     pub scrub: &'a dyn Fn(&mut RecordBuilder),
+    /// Tells whether every member can read histories.
+    pub allows_histories: &'a dyn Fn() -> bool,
 }
 
 /// The records of one [`Samples`].

@@ -5,7 +5,7 @@ use vigil_model::Value;
 use super::*;
 use crate::format::{Entry, RowValue, Unfolder, decode};
 
-const CONTEXT: WriteContext<'static> = WriteContext { now: 0, scrub: &mask_passwords };
+const CONTEXT: WriteContext<'static> = WriteContext { allows_histories: &|| true, now: 0, scrub: &mask_passwords };
 
 fn mask_passwords(fields: &mut RecordBuilder) {
     if fields.contains("password") {
@@ -49,7 +49,7 @@ fn rows(writes: &[&Write]) -> Vec<String> {
                     rows.push(format!("{}@{}", labels.join(","), unfolded.origin));
                 }
             }
-            Entry::Description(_) => {}
+            Entry::Description(_) | Entry::Bound => {}
         }
     }
     rows

@@ -10,6 +10,7 @@ mod binary;
 mod budget;
 mod buffer;
 mod call;
+mod demand;
 mod groups;
 mod histograms;
 mod info;

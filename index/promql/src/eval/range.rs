@@ -3,6 +3,7 @@
 use vigil_query::series::Steps;
 
 use super::buffer::ColumnBuffer;
+use super::demand::note_provenance;
 use super::scalar::Numbers;
 use super::select::Timing;
 use super::{Evaluator, Result, Row, Sink};
@@ -10,7 +11,7 @@ use crate::annotation::Notice;
 use crate::ast::{Call, Edges, Expr, ExprKind, Subquery};
 use crate::labels::{self, METRIC_TYPE};
 use crate::window::{Context, WindowFunction, Windows};
-use crate::{EvalErrorKind, Label, LabelMatcher, METRIC_NAME, Run, Selection, Value, ValueType};
+use crate::{Demand, EvalErrorKind, Label, LabelMatcher, METRIC_NAME, Run, Selection, Value, ValueType};
 
 /// The ends of the names that counters have by convention.
 const COUNTER_SUFFIXES: [&str; 4] = ["_total", "_count", "_sum", "_bucket"];
@@ -25,6 +26,7 @@ pub(super) struct RangeVector<'a> {
     length: i64,
     edges: Edges,
     lookback: i64,
+    demand: Demand,
 }
 
 enum Source<'a> {
@@ -52,6 +54,7 @@ impl Evaluator<'_> {
                 length: selector.range.as_ref().expect("this selector is a range vector").as_length(&self.times)?,
                 edges: selector.edges,
                 lookback,
+                demand: Demand::SAMPLES,
             },
             ExprKind::Subquery(subquery) => RangeVector {
                 source: Source::Subquery(subquery),
@@ -59,6 +62,7 @@ impl Evaluator<'_> {
                 length: subquery.range.as_length(&self.times)?,
                 edges: Edges::Plain,
                 lookback,
+                demand: Demand::SAMPLES,
             },
             _ => unreachable!("the parser has checked that this is a range vector"),
         })
@@ -74,7 +78,7 @@ impl Evaluator<'_> {
             Source::Subquery(subquery) => self.subquery(subquery, start, end, sink),
             Source::Storage(matchers) => {
                 let mut buffer = ColumnBuffer::new();
-                self.select(&Selection { matchers, start, end }, &mut |run| {
+                self.select(&Selection { matchers, start, end, demand: range.demand }, &mut |run| {
                     sink(Run { floats: buffer.without_stale(run.floats), ..run }, false)
                 })
             }
@@ -117,7 +121,8 @@ impl Evaluator<'_> {
         steps: &Steps,
         sink: Sink<'_>,
     ) -> Result<()> {
-        let range = self.range_vector(expr)?;
+        let mut range = self.range_vector(expr)?;
+        range.demand = self.window_demand(function, range.length, range.timing, steps);
         let is_rate = matches!(function, WindowFunction::Rate | WindowFunction::Increase);
         let is_constant = range.timing.is_fixed() && parameters.is_empty();
         let _reservation = self.budget.reserve::<Option<Value>>(steps.count())?;
@@ -132,7 +137,13 @@ impl Evaluator<'_> {
             self.budget.spend(values.len())?;
             let (computed, repeated) = values.split_at_mut(computed_count);
             for (step, (slot, time)) in computed.iter_mut().zip(steps.times()).enumerate() {
-                let Some(window) = windows.ending_at(range.timing.reference(time)) else {
+                let end = range.timing.reference(time);
+                let estimate = windows.estimate(function, end);
+                let window = match estimate {
+                    None => windows.ending_at(end),
+                    Some(estimate) => windows.estimated(estimate, function, end),
+                };
+                let Some(window) = window else {
                     *slot = None;
                     continue;
                 };
@@ -141,13 +152,17 @@ impl Evaluator<'_> {
                 for (parameter, numbers) in context.parameters.iter_mut().zip(parameters) {
                     *parameter = numbers[step];
                 }
-                *slot = function.apply(&window, &mut context);
+                *slot = match estimate {
+                    None => function.apply(&window, &mut context),
+                    Some(estimate) => windows.apply_estimated(estimate, function, &window, &mut context),
+                };
             }
             repeated.fill(computed[0].clone());
             let looks_like_gauge = is_rate && !drops_name && !may_be_counter(run.labels);
             if looks_like_gauge && values.iter().flatten().any(|value| value.float().is_some()) {
                 context.notices.add(Notice::NotNamedAsCounter);
             }
+            note_provenance(&run, range.demand, &mut context.notices);
             let row = Row { labels: run.labels, drops_name: drops_name || !function.keeps_name(), values: &mut values };
             self.annotate_all(&mut context.notices, expr, row.metric());
             sink(row)

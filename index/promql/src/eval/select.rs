@@ -4,13 +4,14 @@ use std::ops::ControlFlow;
 
 use vigil_query::series::Steps;
 
+use super::demand::note_provenance;
 use super::{Evaluator, Result, Row, Sink};
 use crate::annotation::Notices;
 use crate::ast::{At, Edges, Expr, Selector, Shift};
 use crate::limits::STORAGE_WARNINGS_MAX;
 use crate::value::seconds;
 use crate::window::{Sample, SampleValue, Windows, interpolate};
-use crate::{EvalErrorKind, LabelMatcher, Run, Selection, Value, is_stale};
+use crate::{Demand, EvalErrorKind, LabelMatcher, Run, Selection, Value, is_stale};
 
 /// The modifiers `@` and `offset` in milliseconds.
 #[derive(Clone, Copy, Debug, Default)]
@@ -103,10 +104,10 @@ impl Evaluator<'_> {
         selection: &Selection<'_>,
         visit: &mut dyn FnMut(Run<'_>) -> Result<()>,
     ) -> Result<()> {
-        let floats = run.floats.between(selection.start, selection.end);
-        let histograms = run.histograms.between(selection.start, selection.end);
-        self.budget.spend(run.labels.len() + floats.len() + histograms.len())?;
-        if floats.is_empty() && histograms.is_empty() { Ok(()) } else { visit(Run { floats, histograms, ..run }) }
+        self.budget.spend(run.labels.len())?;
+        let Some(run) = run.selected(selection) else { return Ok(()) };
+        self.budget.spend(run.floats.len() + run.histograms.len())?;
+        visit(run)
     }
 
     pub(super) fn instant_selector(
@@ -130,6 +131,7 @@ impl Evaluator<'_> {
             matchers,
             start: timing.reference(steps.start) - lookback + 1,
             end: timing.reference(steps.last()) + if is_smoothed { lookback } else { 0 },
+            demand: if is_smoothed { Demand::SAMPLES } else { self.instant_demand(timing, steps) },
         };
         let _reservation = self.budget.reserve::<Option<Value>>(steps.count())?;
         let mut values = vec![None; steps.count()];
@@ -140,7 +142,7 @@ impl Evaluator<'_> {
             let mut future = Windows::new(&run, lookback, Edges::Plain, lookback);
             for (slot, time) in values.iter_mut().zip(steps.times()) {
                 let time = timing.reference(time);
-                let latest = past.ending_at(time).and_then(|window| window.last());
+                let latest = past.looking_back_from(time).and_then(|window| window.last());
                 *slot = latest.and_then(|sample| reading.of(sample));
                 if is_smoothed
                     && let Some(before) = latest.filter(|sample| sample.time < time && slot.is_some())
@@ -150,6 +152,7 @@ impl Evaluator<'_> {
                     *slot = interpolate(before, after, time, &mut notices);
                 }
             }
+            note_provenance(&run, selection.demand, &mut notices);
             let row = Row { labels: run.labels, drops_name: reading != Reading::Value, values: &mut values };
             self.annotate_all(&mut notices, expr, row.metric());
             sink(row)

@@ -31,7 +31,7 @@ impl Evaluator<'_> {
                     None => {}
                 }
             }
-            sink(Run { labels: row.labels, floats: floats.column(), histograms: histograms.column() }, row.drops_name)
+            sink(Run::new(row.labels, floats.column(), histograms.column()), row.drops_name)
         };
         if subquery.inner.has_union() {
             // The two sides of `or` can take turns in one series, and differ only by a name that is being dropped.

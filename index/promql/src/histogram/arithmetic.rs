@@ -21,6 +21,11 @@ impl Histogram {
         Some(Histogram { hint: self.hint.combined(other.hint), ..sum })
     }
 
+    /// Returns the observations of both; `None` if only one has custom buckets.
+    pub fn merged(&self, other: &Histogram) -> Option<Histogram> {
+        self.plus(other, &mut Notices::default())
+    }
+
     pub(crate) fn minus(&self, other: &Histogram, notices: &mut Notices) -> Option<Histogram> {
         let layout = self.reconcile(other, notices)?;
         let difference = self.converted(&layout).zip(&other.converted(&layout), |a, b| a - b);

@@ -3,6 +3,7 @@
 mod amount;
 mod anomaly;
 mod changes;
+mod estimate;
 mod over_time;
 mod rate;
 mod samples;

@@ -11,7 +11,7 @@ use crate::value::seconds;
 use crate::{Column, Histogram, Value};
 
 /// A series is taken to go on beyond an end of the range if the gap there is below this multiple of its usual interval.
-const GAP_FACTOR: f64 = 1.1;
+pub(super) const GAP_FACTOR: f64 = 1.1;
 
 /// The change that a function measures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::rate::has_reset;
 use crate::annotation::{Notice, Notices};
 use crate::ast::Edges;
-use crate::{Column, Histogram, Run, Value};
+use crate::{Column, Histogram, Provenance, Run, Value};
 
 /// The samples of one series after `start` and up to `end`, without stale markers.
 ///
@@ -76,6 +76,20 @@ impl<'a> Window<'a> {
         Window { floats: self.floats.between(start, end), histograms: self.histograms.between(start, end), ..*self }
     }
 
+    /// Returns a part of a whole series, whose edges look for a sample up to `reach` beyond its ends.
+    pub(super) fn with_edges(&self, start: i64, end: i64, reach: i64) -> Option<Window<'a>> {
+        let before = self.between(start - reach + 1, start).last();
+        let after = match self.edges {
+            Edges::Smoothed => self.between(end, end + reach).samples().next(),
+            Edges::Plain | Edges::Anchored => None,
+        };
+        let first = before.map_or(start, |sample| sample.time);
+        let window = Window { start, end, ..self.between(first, after.map_or(end, |sample| sample.time)) };
+        // Samples on only one side of the range say nothing about it.
+        let reaches_range = window.samples().next()?.time <= end && window.last()?.time > start;
+        reaches_range.then_some(window)
+    }
+
     /// Returns the floats if there are any, and notes if there are histograms among them.
     pub(super) fn only_floats(&self, notices: &mut Notices) -> Option<Column<'a, f64>> {
         if self.floats.is_empty() {
@@ -101,10 +115,11 @@ impl<'a> Window<'a> {
 /// Slides a window forward over a series. Each sample is passed twice, however many steps there are.
 pub(crate) struct Windows<'a> {
     /// All samples of the series.
-    whole: Window<'a>,
-    length: i64,
+    pub(super) whole: Window<'a>,
+    pub(super) provenance: Provenance<'a>,
+    pub(super) length: i64,
     /// How far beyond the ends of a window its edges look for a sample.
-    lookback: i64,
+    pub(super) lookback: i64,
     floats: Range<usize>,
     histograms: Range<usize>,
 }
@@ -118,7 +133,7 @@ impl<'a> Windows<'a> {
             whole.floats.start_times = &[];
             whole.histograms.start_times = &[];
         }
-        Windows { whole, length, lookback, floats: 0..0, histograms: 0..0 }
+        Windows { whole, provenance: run.provenance, length, lookback, floats: 0..0, histograms: 0..0 }
     }
 
     /// Looks for resets once in the whole series.
@@ -131,7 +146,7 @@ impl<'a> Windows<'a> {
     pub(crate) fn ending_at(&mut self, end: i64) -> Option<Window<'a>> {
         let start = end - self.length;
         if self.whole.edges != Edges::Plain {
-            return self.with_edges(start, end);
+            return self.whole.with_edges(start, end, self.lookback);
         }
         slide(&mut self.floats, self.whole.floats.times, start, end);
         slide(&mut self.histograms, self.whole.histograms.times, start, end);
@@ -141,19 +156,6 @@ impl<'a> Windows<'a> {
         let floats = self.whole.floats.slice(self.floats.clone());
         let histograms = self.whole.histograms.slice(self.histograms.clone());
         Some(Window { start, end, floats, histograms, ..self.whole })
-    }
-
-    fn with_edges(&self, start: i64, end: i64) -> Option<Window<'a>> {
-        let before = self.whole.between(start - self.lookback + 1, start).last();
-        let after = match self.whole.edges {
-            Edges::Smoothed => self.whole.between(end, end + self.lookback).samples().next(),
-            Edges::Plain | Edges::Anchored => None,
-        };
-        let first = before.map_or(start, |sample| sample.time);
-        let window = Window { start, end, ..self.whole.between(first, after.map_or(end, |sample| sample.time)) };
-        // Samples on only one side of the range say nothing about it.
-        let reaches_range = window.samples().next()?.time <= end && window.last()?.time > start;
-        reaches_range.then_some(window)
     }
 }
 

@@ -117,7 +117,7 @@ impl Storage for MemoryStore {
                 }
             }
             let labels: Vec<Label<'_>> = labels.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-            if visit(Run { labels: &labels, floats: floats.column(), histograms: histograms.column() }).is_break() {
+            if visit(Run::new(&labels, floats.column(), histograms.column())).is_break() {
                 break;
             }
         }

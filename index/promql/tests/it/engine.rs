@@ -38,7 +38,7 @@ impl Storage for Counters {
             self.visited.set(self.visited.get() + 1);
             let labels = [(METRIC_NAME, "seconds"), ("id", &index.to_string()), ("zone", ["a", "b"][index % 2])];
             let floats = Column { times: &times, values: &values, start_times: &[] };
-            if visit(Run { labels: &labels, floats, histograms: Column::default() }).is_break() {
+            if visit(Run::new(&labels, floats, Column::default())).is_break() {
                 break;
             }
         }

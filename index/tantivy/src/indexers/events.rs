@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use vigil_index::{Posting, TermCollector};
-use vigil_model::{Record, Records, Timestamp};
+use vigil_model::{Class, Record, Records, Timestamp, Value};
 use vigil_query::TimeRange;
 
 use super::{Indexer, Source};
@@ -43,6 +43,10 @@ impl Indexer for EventIndexer {
         wants: &dyn Fn(PartitionId) -> bool,
     ) -> Vec<(PartitionId, BodyDocument)> {
         let records: Vec<Record<'_>> = records.iter().flatten().collect();
+        if source.at.class == Class::Metrics && records.iter().any(is_bound) {
+            let document = wants(PartitionId::Odd).then(|| (PartitionId::Odd, self.document(source, &records)));
+            return Vec::from_iter(document);
+        }
         // Nearly always there is only one place.
         let mut places: BTreeMap<Place, Vec<Record<'_>>> = BTreeMap::new();
         for of_day in records.chunk_by(|a, b| a.time().day() == b.time().day()) {
@@ -51,4 +55,10 @@ impl Indexer for EventIndexer {
         let wanted = places.into_iter().filter(|(place, _)| wants(place.partition));
         wanted.map(|(place, records)| (place.partition, self.document(source, &records))).collect()
     }
+}
+
+/// Whether a record of metrics marks a body with histories (`docs/formats/metrics.md`). Their samples may be of any day
+/// between the body's records, and years of them must not need a directory for each day.
+fn is_bound(record: &Record<'_>) -> bool {
+    matches!(record.get("__bound__"), Some(Value::Int(_)))
 }

@@ -70,7 +70,7 @@ use crate::index::search::queries::Queries;
 use crate::index::search::query_metrics::Tally;
 use crate::index::search::service::SearchService;
 use crate::index::search::unindexed::Unindexed;
-use crate::index::series::SeriesStore;
+use crate::index::series::{Downsampling, SeriesStore};
 use crate::index::traces::{SpanCache, Traces};
 use crate::ingest::fleet::{self, FleetService};
 use crate::ingest::inputs::InputState;
@@ -120,7 +120,9 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let briefing = parts.briefing.clone();
     let privacy =
         Privacy::new(foundation, &queries, &parts.erasing, parts.lake.clone(), briefing.clone(), parts.cipher.clone());
-    let series = SeriesStore::new(foundation, parts.erasing.erasure_mask.clone(), parts.cipher.clone());
+    let series =
+        SeriesStore::new(foundation, parts.erasing.erasure_mask.clone(), parts.retention.clone(), parts.cipher.clone());
+    let downsampling = Downsampling::new(foundation, series.clone(), queries.reader.clone(), parts.retention.clone());
     series.serve_members(&queries);
     let promql = Promql::new(series.clone(), queries.clone());
     let traces = Traces::new(queries.clone());
@@ -250,6 +252,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         Box::new(documents.clone()),
         Box::new(language_model.clone()),
         Box::new(PluginMonitor::new(foundation.shared.clone(), parts.retention)),
+        Box::new(downsampling),
         Box::new(scraping.clone()),
         Box::new(metric_rules.clone()),
         Box::new(workflows.clone()),

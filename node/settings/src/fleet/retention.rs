@@ -1,14 +1,18 @@
 //! Combines the retention of documents with that of a node's own file.
 
 use vigil_fleet::Document;
+use vigil_model::Class;
 
-use crate::retention_rules::{ClassRule, Rules};
+use crate::retention_rules::{ClassRule, DownsampleRule, Rules};
 
 /// Returns the rules of a node with these documents, of which a later one overrides an earlier one.
 pub fn retention<'d>(own: &Rules, documents: impl IntoIterator<Item = &'d Document>) -> Rules {
     let mut rules = own.clone();
     for section in documents.into_iter().filter_map(|document| document.retention.as_ref()) {
         let (of_document, _) = crate::retention::read(section);
+        if of_document.classes.contains_key(&Class::Metrics) && !own.classes.contains_key(&Class::Metrics) {
+            rules.downsample = of_document.downsample;
+        }
         rules.classes.extend(of_document.classes);
         rules.keep.extend(of_document.keep);
         for mut age in of_document.ambiguous {
@@ -30,6 +34,10 @@ pub fn common_retention(mut earlier: Rules, later: &Rules) -> Rules {
         let Some(other) = later.classes.get(class) else { return false };
         *rule = ClassRule { age: looser(rule.age, other.age), size: looser(rule.size, other.size) };
         true
+    });
+    earlier.downsample = earlier.downsample.zip(later.downsample).map(|(one, other)| DownsampleRule {
+        after: one.after.max(other.after),
+        interval: one.interval.min(other.interval),
     });
     for rule in &later.keep {
         if !earlier.keep.contains(rule) {

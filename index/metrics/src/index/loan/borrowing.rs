@@ -10,7 +10,7 @@ use super::Loan;
 use super::request::{LoanRequest, Split, Want};
 use crate::index::search::Search;
 use crate::index::selected::Selected;
-use crate::index::{IndexReader, NumberingId};
+use crate::index::{IndexReader, NumberingId, deltas};
 use crate::{Cardinality, Listing, Metadata, SeriesExemplars, SeriesReader};
 
 /// Finds what this node lacks elsewhere.
@@ -92,19 +92,20 @@ impl Storage for BorrowingReader<'_> {
         visit: &mut dyn FnMut(Run<'_>) -> ControlFlow<()>,
     ) -> Result<Vec<String>, StorageError> {
         let reader = self.reader(selection, Want::Samples)?;
-        // Few series have several origins, so the whole hours that decide among them are borrowed only then.
-        if reader.borrowed.segments.is_empty() || !has_several_origins(&reader, selection)? {
+        if self.lender.has_nothing() {
             return reader.select(selection, visit);
         }
+        // Few series need samples beyond the selected times, so those are borrowed only then.
+        let selected = Selected::with_deciding_samples(&mut reader.search(selection))?;
+        let wider = match selected.has_deltas() {
+            true => Some(deltas::needed(selection)),
+            false => (selected.has_several_origins() && !reader.borrowed.segments.is_empty()).then_some(*selection),
+        };
+        drop(selected);
+        let Some(wider) = wider else { return reader.select(selection, visit) };
         drop(reader);
-        self.reader(selection, Want::DecidingSamples)?.select(selection, visit)
+        self.reader(&wider, Want::DecidingSamples)?.select(selection, visit)
     }
-}
-
-fn has_several_origins(reader: &IndexReader, selection: &Selection<'_>) -> Result<bool, StorageError> {
-    let mut search = reader.search(selection);
-    let candidates = search.with_samples(crate::index::origins::deciding_times(search.times));
-    Ok(Selected::find(&mut search, &candidates)?.has_several_origins())
 }
 
 impl SeriesReader for BorrowingReader<'_> {

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use vigil_model::LogNumber;
-use vigil_model::ranges::{self, Ranges};
+use vigil_model::ranges::Ranges;
 use vigil_promql::{METRIC_NAME, Selection, StorageError};
 
 use super::request::{Definitions, Item, LentItem, LoanRequest, Want};
 use crate::format::{Row, RowValue, exemplar};
 use crate::index::buffer::SeriesBuffer;
-use crate::index::join::SampleValue;
-use crate::index::reader::Texts;
+use crate::index::join::{self, Sample};
+use crate::index::listing::Texts;
 use crate::index::row_list::RowList;
 use crate::index::search::{Candidate, Search};
 use crate::index::selected::Sources;
@@ -38,8 +38,7 @@ impl IndexReader {
     ) -> Result<(), StorageError> {
         let matchers = request.matchers()?;
         let alias = |id: NumberingId| NumberingId { log: logs[&id.log()].alias.0, ..id };
-        let mut asked = self.numberings_within(logs);
-        asked.retain(|id| request.splits.is_empty() || request.splits.contains_key(&alias(*id)));
+        let asked = logs.iter().map(|(log, asked)| (*log, asked.seqs.clone())).collect();
         // The borrower warns of missing definitions itself, if no other node has them.
         let mut reader = IndexReader { author_if_absent: Arc::new(|_, _| None), only: Some(asked), ..self.clone() };
 
@@ -47,7 +46,9 @@ impl IndexReader {
         let is_for_splits = !request.splits.is_empty();
         let with_samples = search.with_samples(search.times);
         let has_samples: BTreeSet<NumberingId> = with_samples.iter().map(|candidate| candidate.id).collect();
-        let candidates = if is_for_splits { search.all_candidates() } else { with_samples };
+        let mut candidates = if is_for_splits { search.all_candidates() } else { with_samples };
+        // A merged segment has forgotten the numbers of its members, but has all of their rows.
+        candidates.retain(|it| !is_for_splits || it.id.is_merged() || request.splits.contains_key(&alias(it.id)));
         let mut split = BTreeSet::new();
         for candidate in candidates {
             let id = alias(candidate.id);
@@ -55,6 +56,7 @@ impl IndexReader {
             let lends_rows = is_for_splits || !request.is_listing();
             if lends_rows || lacks_definitions {
                 let Candidate { seqs_end, sample_times, .. } = candidate;
+                let seqs_end = seqs_end.max(id.first_seq);
                 let definitions = match lacks_definitions {
                     true => Definitions::Lacking,
                     false if has_samples.contains(&candidate.id) => Definitions::All,
@@ -71,23 +73,14 @@ impl IndexReader {
         let mut warnings = search.finish();
 
         if request.is_listing() && !is_for_splits {
-            let selection = Selection { matchers: &matchers, start: request.times.first, end: request.times.last };
+            let selection = Selection::new(&matchers, request.times.first, request.times.last);
             if request.want == Want::Metadata {
                 warnings.extend(lend_descriptions(&reader, &selection, sink)?);
             }
-            reader.only.iter_mut().for_each(|asked| asked.retain(|id| !split.contains(id)));
+            reader.except = split;
             warnings.extend(lend_listing(&reader, &request.want, &selection, sink)?);
         }
         warnings.into_iter().try_for_each(|warning| sink(LentItem(Item::Warning(warning))))
-    }
-
-    fn numberings_within(&self, logs: &BTreeMap<LogNumber, AskedLog>) -> BTreeSet<NumberingId> {
-        let index = self.index.read();
-        let asked = index.numberings.iter().filter(|(id, numbering)| {
-            let Some(log) = logs.get(&id.log()) else { return false };
-            numbering.summaries().any(|summary| ranges::touches(&log.seqs, &summary.seqs))
-        });
-        asked.map(|(id, _)| *id).collect()
     }
 }
 
@@ -117,36 +110,44 @@ fn lend_numbering(
     let mut buffer = SeriesBuffer { exemplars, ..SeriesBuffer::default() };
     for number in numbers {
         sources.read_number(search, number, request.row_times(), &mut buffer)?;
-        let rows = rows_of(&buffer, request);
+        let mut rows = exemplars_of(&buffer, request);
+        let (raw, mut downsampled): (Vec<Sample>, Vec<Sample>) =
+            wanted_samples(&mut buffer, request).into_iter().partition(|sample| sample.rollup.is_none());
+        raw.iter().for_each(|sample| rows.push(&sample.row()));
+        let mut items = Vec::new();
         if !rows.bytes().is_empty() {
-            sink(LentItem(Item::Rows { id, number, rows: rows.bytes().to_vec() }))?;
+            items.push(Item::Rows { id, number, rows: rows.bytes().to_vec() });
         }
+        downsampled.sort_by_key(|sample| sample.time);
+        join::encode(&downsampled, &mut |_, chunk| {
+            items.push(Item::Chunk { id, number, times: chunk.times.to_vec(), values: chunk.values.to_vec() });
+        });
+        items.into_iter().try_for_each(|item| sink(LentItem(item)))?;
     }
     Ok(())
 }
 
-fn rows_of(buffer: &SeriesBuffer, request: &LoanRequest) -> RowList {
-    let times = request.row_times();
+fn exemplars_of(buffer: &SeriesBuffer, request: &LoanRequest) -> RowList {
     let mut list = RowList::default();
-    if let Some(exemplars) = &buffer.exemplars {
-        for found in exemplars.iter().filter(|found| times.contains(found.time)) {
-            let mut bytes = Vec::new();
-            let labels = found.labels.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-            exemplar::put(&mut bytes, found.value, labels);
-            list.push(&Row { number: 0, time: found.time, start_time: 0, value: RowValue::Exemplar(&bytes) });
-        }
-        return list;
-    }
-    // One sample shows that a series belongs in a listing.
-    let count = if request.is_listing() { 1 } else { usize::MAX };
-    for sample in buffer.samples(times).iter().take(count) {
-        let value = match &sample.value {
-            SampleValue::Float(value) => RowValue::Float(*value),
-            SampleValue::Histogram(bytes) => RowValue::Histogram(bytes),
-        };
-        list.push(&Row { number: 0, time: sample.time, start_time: sample.start_time, value });
+    for found in buffer.exemplars.iter().flatten().filter(|found| request.row_times().contains(found.time)) {
+        let mut bytes = Vec::new();
+        let labels = found.labels.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        exemplar::put(&mut bytes, found.value, labels);
+        list.push(&Row { number: 0, time: found.time, start_time: 0, value: RowValue::Exemplar(&bytes) });
     }
     list
+}
+
+fn wanted_samples(buffer: &mut SeriesBuffer, request: &LoanRequest) -> Vec<Sample> {
+    if request.want == Want::Exemplars {
+        return Vec::new();
+    }
+    let mut samples = buffer.take_samples(request.row_times());
+    // One sample shows that a series belongs in a listing.
+    if request.is_listing() {
+        samples.truncate(1);
+    }
+    samples
 }
 
 /// Lends all descriptions of the times, since the series that they describe may be on another node.

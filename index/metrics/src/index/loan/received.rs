@@ -3,11 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use vigil_model::LogNumber;
 use vigil_model::ranges::{self, Ranges};
+use vigil_model::{LogNumber, Reader};
 use vigil_promql::StorageError;
 
 use super::request::{Definitions, Item, LentItem};
+use crate::format::chunk::Chunk;
+use crate::format::history::NumberedChunk;
 use crate::format::{Batch, Definition, Entry, Row};
 use crate::index::head::Head;
 use crate::index::reader::Meter;
@@ -80,7 +82,7 @@ impl Loan {
                 let definition = Definition::new(id.first_seq, number, &origin, &mut labels);
                 let definition = definition.map_err(|_| LoanError::Labels)?;
                 let numbering = self.numberings.entry(id).or_default();
-                numbering.head.add(0, &Entry::Definition(definition));
+                numbering.head.add(&Entry::Definition(definition));
                 numbering.numbers.insert(number);
                 self.borrowed.bytes += BORROWED_SERIES_BYTES;
             }
@@ -91,10 +93,15 @@ impl Loan {
                     return Err(LoanError::Rows);
                 }
                 let batch = Batch { numbering: id.first_seq, rows };
-                self.numberings.entry(id).or_default().head.add(0, &Entry::Batch(batch));
+                self.numberings.entry(id).or_default().head.add(&Entry::Batch(batch));
+            }
+            Item::Chunk { id, number, times, values } => {
+                let chunk = Chunk { times: &times, values: &values };
+                let outline = chunk.check().ok_or(LoanError::Rows)?;
+                self.numberings.entry(id).or_default().head.add_chunk(NumberedChunk { number, outline, chunk });
             }
             Item::Listed(key) => self.borrowed.listed.extend([key]),
-            Item::Description(bytes) => self.borrowed.descriptions.extend(descriptions::read_all(&bytes)),
+            Item::Description(bytes) => self.borrowed.descriptions.extend(descriptions::read(&mut Reader(&bytes))),
             Item::Warning(warning) => self.warn(warning),
         }
         Ok(())

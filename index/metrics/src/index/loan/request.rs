@@ -12,7 +12,7 @@ use vigil_query::TimeRange;
 use vigil_query::logql::NameList;
 
 use super::LoanError;
-use crate::index::reader::LISTING_MARGIN_MS;
+use crate::index::listing::LISTING_MARGIN_MS;
 use crate::index::summary::TimeSpan;
 use crate::index::{NumberingId, origins};
 use crate::limits::TIMES;
@@ -90,6 +90,13 @@ pub(super) enum Item {
     /// One encoded description.
     Description(Vec<u8>),
     Warning(String),
+    /// Downsampled samples. Earlier releases call an answer with them faulty.
+    Chunk {
+        id: NumberingId,
+        number: u32,
+        times: Vec<u8>,
+        values: Vec<u8>,
+    },
 }
 
 /// Whether a lender has the definitions of its rows.
@@ -118,6 +125,7 @@ impl LentItem {
             Item::Definition { key, origin, .. } => key.len() + origin.len(),
             Item::Rows { rows: bytes, .. } | Item::Listed(bytes) | Item::Description(bytes) => bytes.len(),
             Item::Warning(text) => text.len(),
+            Item::Chunk { times, values, .. } => times.len() + values.len(),
         };
         size_of::<Item>() + content
     }

@@ -29,6 +29,10 @@ impl Spread {
                 index.write().add(&DecodedBody::new(*block, records, None));
                 held.entry(block.log).or_default().push(block.seq..block.seq + 1);
             }
+            // The last node merges the logs that it has whole.
+            if node == 2 {
+                merging::merge_where(&index, &|blocks| absent.iter().all(|block| block.log != blocks.log));
+            }
             let author_if_absent = move |log, seqs: Range<u64>| {
                 absent.iter().any(|block| block.log == log && seqs.contains(&block.seq)).then(|| "site-b".to_owned())
             };
@@ -75,7 +79,7 @@ fn answers(reader: &dyn SeriesReader, selection: &Selection<'_>) -> String {
     format!("{:?}", (select(reader, selection), reader.exemplars(selection).unwrap()))
 }
 
-fn listings(reader: &dyn SeriesReader, selection: &Selection<'_>) -> String {
+pub(super) fn listings(reader: &dyn SeriesReader, selection: &Selection<'_>) -> String {
     let series = (reader.series(selection, 3).unwrap(), reader.cardinality(selection, 9).unwrap());
     let values = ["cpu", "__name__"].map(|name| reader.label_values(name, selection).unwrap());
     format!("{:?}", (series, values, reader.label_names(selection).unwrap(), reader.metadata(selection).unwrap()))
@@ -104,7 +108,7 @@ proptest! {
         let spread = Spread::new(&logs, &holders);
         let full = reader(&logs.index());
         let matchers = [matcher("cpu", TextTest::Matches(Whole::with_ascii_classes(cpu).unwrap()))];
-        let selection = Selection { matchers: &matchers, start, end: start + length };
+        let selection = Selection::new(&matchers, start, start + length);
         prop_assert_eq!(answers(&spread.borrower(), &selection), answers(&full, &selection));
         // At the edges of its times, a listing may include more series.
         let selection = Selection { matchers: &matchers, ..ALL };
@@ -121,4 +125,16 @@ fn samples_whose_definitions_nobody_has_are_reported() {
     *holders.last_mut().unwrap() = 0b010;
     let found = select(&Spread::new(&logs, &holders).borrower(), &ALL);
     assert!(found.items.is_empty() && found.warnings.concat().contains("samples of site-b"), "{found:?}");
+}
+
+#[test]
+fn a_merged_segment_is_lent_to_a_node_that_has_rows_without_definitions() {
+    let mut logs = Logs::default();
+    for n in 0..14 {
+        logs.write(0, n / 2 * HOUR_MS, &stream(["m", "m2"][n as usize / 2 % 2], "", [(n * 1_000, n as f64)]));
+    }
+    let spread = Spread::new(&logs, &[0b100, 0b101]);
+    assert_eq!(spread.readers[2].index.read().segments().count(), 2);
+    assert_eq!(answers(&spread.borrower(), &ALL), answers(&reader(&logs.index()), &ALL));
+    assert_eq!(listings(&spread.borrower(), &ALL), listings(&reader(&logs.index()), &ALL));
 }

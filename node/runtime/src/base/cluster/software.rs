@@ -95,6 +95,16 @@ impl PeerRows {
         self.members_by_version(is_earlier)
     }
 
+    /// Returns the members that may be unable to read histories of metrics, downsampled or not.
+    pub(crate) fn members_without_histories(&self) -> Vec<NodeId> {
+        let control = self.members.snapshot();
+        let mut members = self.members_of_unknown_release();
+        // Earlier releases never agree to compaction.
+        members.retain(|member| !control.allows_compaction(member));
+        members.extend(self.members_by_version(is_earlier));
+        members
+    }
+
     /// Returns the other members that have not greeted this process.
     pub(crate) fn members_of_unknown_release(&self) -> Vec<NodeId> {
         let greeted = self.members_by_version(|version| !version.is_empty());

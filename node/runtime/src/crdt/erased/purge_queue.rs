@@ -35,7 +35,8 @@ impl Purge {
         });
         let spans: Vec<_> = dropped.flatten().collect();
         let of_dropped = spans.into_iter().flat_map(|(first, last)| PartitionName::within(first, last, clock::now()));
-        of_dropped.chain(self.partitions.iter().copied()).collect()
+        let of_classes = self.ranges.iter().filter_map(|(_, class, _)| PartitionName::of_any_time(*class));
+        of_dropped.chain(of_classes).chain(self.partitions.iter().copied()).collect()
     }
 
     pub(crate) fn source<'a>(&'a self, store: &'a dyn LogStore) -> impl PurgeSource + 'a {

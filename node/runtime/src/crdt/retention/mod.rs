@@ -10,6 +10,7 @@
 mod aged;
 mod bodies;
 mod clock_guard;
+mod downsampling;
 pub(crate) mod gaps;
 mod grace_period;
 mod guards;
@@ -193,6 +194,8 @@ impl RetentionWorker {
             }
         }
         *self.tracker.problem.lock() = why_paused.unwrap_or_default();
+        self.tracker.downsampling.begin_pass(rules.downsample, now);
+        let replaced = self.tracker.downsampling.replaced.lock().clone();
 
         let guards = Guards::new(rules, &view.control, &*self.store, now);
         let is_stopping = &|| self.shared.is_stopping();
@@ -203,6 +206,7 @@ impl RetentionWorker {
             view: &view,
             guards: &guards,
             archived: self.tracker.archived,
+            replaced,
             is_stopping,
         })
     }
@@ -395,7 +399,10 @@ pub(crate) fn inspect<T: Send + 'static>(
 
 fn pause(rules: &Rules) -> Duration {
     let ages = rules.classes.values().filter_map(|rule| rule.age).chain(rules.keep.iter().map(|rule| rule.age));
-    let by_age = ages.min().map_or(INTERVAL_MAX, |age| (age / 10).clamp(INTERVAL_MIN, INTERVAL_MAX));
+    let by_age = ages
+        .chain(rules.downsample.map(|rule| rule.after))
+        .min()
+        .map_or(INTERVAL_MAX, |age| (age / 10).clamp(INTERVAL_MIN, INTERVAL_MAX));
     let sized = rules.classes.values().any(|rule| rule.size.is_some());
     let by_size = if sized { Duration::from_secs(60) } else { INTERVAL_MAX };
     let by_room = if rules.free_disk.is_some() { FREE_DISK_INTERVAL } else { INTERVAL_MAX };

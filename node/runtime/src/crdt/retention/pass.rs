@@ -57,6 +57,8 @@ pub(super) struct RetentionPass<'a> {
     pub(super) guards: &'a Guards,
     /// The classes that this node uploads to cold storage.
     pub(super) archived: ClassSet,
+    /// The blocks of this node whose metrics were downsampled.
+    pub(super) replaced: BTreeMap<LogId, Ranges>,
     pub(super) is_stopping: &'a dyn Fn() -> bool,
 }
 
@@ -101,14 +103,18 @@ impl<'a> RetentionPass<'a> {
     pub(super) fn expire(&self, class: Class, survey: &mut Survey) -> Vec<LogPlan<'a>> {
         let age = self.rule(class).age;
         let cutoff = age.map_or(Cutoff::NEVER, |age| Cutoff::of(age, self.guards.now()));
+        let is_downsampled = class == Class::Metrics && self.rules.downsample.is_some();
         let mut plans = Vec::new();
         for head in self.heads {
-            // Only an author's age rule deletes on other nodes.
-            let own = if age.is_some() { self.own_log(&head.log, class) } else { None };
-            let mut log = survey.open(self.store, self.guards, head, class, own);
+            // Only an author's age rule and its downsampling delete on other nodes.
+            let own = if age.is_some() || is_downsampled { self.own_log(&head.log, class) } else { None };
             let marked = self.view.control.expired(&head.log, class);
-            let marked_and_kept = ranges::subtract(&marked, &head.dropped_seqs(class));
-            let expired = plan::expired(&mut log, cutoff, &marked_and_kept, GuardCheck::Full, self.is_stopping);
+            let mut due = ranges::subtract(&marked, &head.dropped_seqs(class));
+            if is_downsampled && let Some((own, replaced)) = own.as_ref().zip(self.replaced.get(&head.log)) {
+                due = ranges::union(&due, &ranges::subtract(replaced, own.expired));
+            }
+            let mut log = survey.open(self.store, self.guards, head, class, own);
+            let expired = plan::expired(&mut log, cutoff, &due, GuardCheck::Full, self.is_stopping);
             plans.push(LogPlan { log, expired, oversize: Selection::default(), early: Selection::default() });
         }
         plans

@@ -117,7 +117,7 @@ impl Expiry<'_> {
     /// Whether the headers of a segment must be read, judging by its summary.
     fn may_take_from(&self, segment: &Segment, seqs: &Range<u64>) -> bool {
         let has_expired = segment.oldest_unprotected < self.cutoff.before;
-        let has_deletable = segment.has_evictable || segment.has_missing();
+        let has_deletable = segment.oldest_unprotected < Timestamp::MAX || segment.has_missing();
         has_expired || (has_deletable && !ranges::overlapping(self.marked, seqs).is_empty())
     }
 
@@ -136,7 +136,8 @@ impl Expiry<'_> {
         }
         if log.is_archived_metrics(body) {
             // Its numbering cannot be looked up here, so it waits until even the longest one would have expired.
-            return body.info.sealed.plus(NUMBERING_TIME_MAX) < self.cutoff.before;
+            return body.info.sealed.plus(NUMBERING_TIME_MAX) < self.cutoff.before
+                || ranges::containing(self.marked, body.info.seq).is_some();
         }
         let Some(numbering) = log.numbering(body) else { return true };
         // Marks grow from the front, so the last body stands for all.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_backend::{ClassRetention, Expiring, KeepStatus, Protected, RetentionStatus};
+use vigil_backend::{ClassRetention, DownsampleStatus, Expiring, KeepStatus, Protected, RetentionStatus};
 use vigil_crdt::LogStore;
 use vigil_model::units::{events_text, size_text};
 use vigil_model::{Class, Timestamp};
@@ -41,6 +41,7 @@ impl RetentionTracker {
             view,
             guards: &guards,
             archived: self.archived,
+            replaced: self.downsampling.replaced.lock().clone(),
             is_stopping: &|| false,
         };
         let keep = rules.keep.iter().map(|rule| KeepStatus {
@@ -51,6 +52,9 @@ impl RetentionTracker {
         RetentionStatus {
             classes: Class::ALL.into_iter().map(|class| retention_pass.report(class, survey)).collect(),
             keep: keep.collect(),
+            downsample: rules
+                .downsample
+                .map(|rule| DownsampleStatus { after_s: rule.after.as_secs(), interval_s: rule.interval.as_secs() }),
             free_disk: rules.free_disk.map(free_text),
             ..RetentionStatus::default()
         }

@@ -11,6 +11,7 @@ use vigil_model::{Class, ClassSet};
 use vigil_settings::ColdStorageSettings;
 use vigil_settings::retention_rules::Rules;
 
+use super::downsampling::DownsamplingState;
 use super::gaps::Gaps;
 use super::survey::Survey;
 use crate::base::worker::Signal;
@@ -32,6 +33,7 @@ pub(crate) struct RetentionTracker {
     /// What the passes have learned about the logs.
     pub(super) survey: Mutex<Survey>,
     pub(crate) gaps: Gaps,
+    pub(crate) downsampling: DownsamplingState,
     /// The last action of the free disk guard, and its time; empty if there was none.
     pub(crate) last_cleanup: Mutex<String>,
     /// Number of log truncations because data expired.

@@ -269,7 +269,8 @@ impl ErasureContext {
 /// Returns the index partitions that may hold rows of these bodies. This is a superset: finding the exact ones would
 /// require reading each body.
 fn partitions(found: &[Found]) -> BTreeSet<PartitionName> {
-    found.iter().flat_map(|body| PartitionName::within(body.free.first, body.free.last, body.sealed)).collect()
+    let by_time = found.iter().flat_map(|body| PartitionName::within(body.free.first, body.free.last, body.sealed));
+    by_time.chain(found.iter().filter_map(|body| PartitionName::of_any_time(body.free.class))).collect()
 }
 
 #[cfg(test)]

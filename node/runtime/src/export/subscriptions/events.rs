@@ -252,6 +252,10 @@ impl EventReader {
             }
         };
         if class == Class::Metrics {
+            // Its samples were delivered when they were raw.
+            if vigil_metrics::format::is_downsampled(records) {
+                return Ok(Examined::Whole);
+            }
             let numbering = match self.definitions.of_body(bodies, seq, records)? {
                 Ok(numbering) => numbering,
                 Err(cause) => return Ok(Examined::Delayed(Some(cause))),

@@ -34,6 +34,11 @@ use crate::crdt::erased::purge_queue::{Purge, PurgeQueue};
 
 /// Uncommitted bytes that trigger an early commit.
 const COMMIT_BYTES: u64 = 32 * 1024 * 1024;
+/// A commit costs far more than a few scrapes, and PromQL does not use this index. So up to this many bytes of metrics
+/// wait for this many commit intervals, or until none has come for the shorter number.
+const METRICS_BYTES: u64 = 2 * 1024 * 1024;
+const METRICS_INTERVALS: u32 = 120;
+const METRICS_QUIET_INTERVALS: u32 = 6;
 /// Number of blocks taken from the in-memory buffer per batch.
 const TAKE_BLOCKS: usize = 64;
 /// Maximum size of the in-memory buffer while the index is rebuilt.
@@ -110,7 +115,29 @@ pub(crate) struct Follower {
 /// Uncommitted changes.
 pub(crate) struct Dirty {
     since: Instant,
+    last_added: Instant,
     bytes: u64,
+    has_only_metrics: bool,
+}
+
+impl Dirty {
+    fn new() -> Dirty {
+        Dirty { since: Instant::now(), last_added: Instant::now(), bytes: 0, has_only_metrics: true }
+    }
+
+    fn add(&mut self, block: &BufferedBlock) {
+        self.last_added = Instant::now();
+        self.bytes += block.bytes;
+        self.has_only_metrics &= block.bodies.iter().all(|body| body.class == vigil_model::Class::Metrics);
+    }
+
+    fn until_commit(&self, interval: Duration) -> Duration {
+        if !self.has_only_metrics || self.bytes >= METRICS_BYTES {
+            return interval.saturating_sub(self.since.elapsed());
+        }
+        let until_quiet = (interval * METRICS_QUIET_INTERVALS).saturating_sub(self.last_added.elapsed());
+        until_quiet.min((interval * METRICS_INTERVALS).saturating_sub(self.since.elapsed()))
+    }
 }
 
 impl BlockingWorker for Follower {
@@ -165,7 +192,7 @@ impl Follower {
         self.add_and_commit(self.commit_every)?;
         self.has_retired = self.dirty.is_none() && self.retire_dropped()?;
         Ok(match &self.dirty {
-            Some(dirty) => Next::OnChangeOrAfter(self.commit_every.saturating_sub(dirty.since.elapsed())),
+            Some(dirty) => Next::OnChangeOrAfter(dirty.until_commit(self.commit_every)),
             None if self.has_retired => Next::Now,
             None => Next::Poll(IDLE),
         })
@@ -176,7 +203,7 @@ impl Follower {
         if self.added >= self.buffer.begins_after() && self.partitions().is_verified() {
             self.add_durable()?;
         }
-        if self.dirty.as_ref().is_some_and(|dirty| dirty.since.elapsed() >= delay) {
+        if self.dirty.as_ref().is_some_and(|dirty| dirty.until_commit(delay).is_zero()) {
             self.commit()?;
         }
         Ok(())
@@ -321,8 +348,7 @@ impl Follower {
             }
             for block in blocks {
                 self.add(&block)?;
-                let dirty = self.dirty.get_or_insert_with(|| Dirty { since: Instant::now(), bytes: 0 });
-                dirty.bytes += block.bytes;
+                self.dirty.get_or_insert_with(Dirty::new).add(&block);
             }
             if self.dirty.as_ref().is_some_and(|dirty| dirty.bytes >= COMMIT_BYTES) {
                 self.commit()?;

@@ -18,6 +18,12 @@ use super::state::{Attempt, ShownError, TargetState};
 use crate::base::task::TaskError;
 use crate::base::{clock, wait};
 
+/// Smaller responses take less time to process than to hand to another thread.
+const INLINE_BYTES_MAX: usize = 32 * 1024;
+const INLINE_SERIES_MAX: usize = 1_000;
+/// So many samples are worth a block of their own.
+const WAITING_SAMPLES_MAX: usize = 10_000;
+
 /// Why a scrape has failed.
 #[derive(Debug, thiserror::Error)]
 enum ScrapeError {
@@ -37,6 +43,8 @@ pub(super) struct Scraper {
     state: Arc<Mutex<TargetState>>,
     rounds: Arc<Mutex<Rounds>>,
     gathering: Gathering,
+    /// When the gathered rounds are to be written, if they are complete.
+    write_at: Option<i64>,
     /// The lease that this node has last renewed, unless it has released it.
     lease: Option<Lease>,
 }
@@ -46,12 +54,20 @@ enum Round {
     /// Another node goes first.
     Standby { recorder: Lease, attempt: Option<Attempt> },
     /// This node records its scrape. `scraped` is `None` if it has failed.
-    Own { recorder: Lease, attempt: Attempt, scraped: Option<Scraped> },
+    Own { recorder: Lease, attempt: Attempt, scraped: Box<Option<Scraped>> },
 }
 
 impl Scraper {
     pub(super) fn new(context: Arc<Context>, assignment: Arc<Assignment>, state: Arc<Mutex<TargetState>>) -> Scraper {
-        Scraper { context, assignment, state, rounds: Arc::default(), gathering: Gathering::default(), lease: None }
+        Scraper {
+            context,
+            assignment,
+            state,
+            rounds: Arc::default(),
+            gathering: Gathering::default(),
+            write_at: None,
+            lease: None,
+        }
     }
 
     fn target(&self) -> &Target {
@@ -63,7 +79,8 @@ impl Scraper {
         let context = self.context.clone();
         let mut due = self.target().next_time(now());
         loop {
-            let wait = Duration::from_millis(u64::try_from(due - now()).unwrap_or(0));
+            let wake_at = self.write_at.map_or(due, |write_at| write_at.min(due));
+            let wait = Duration::from_millis(u64::try_from(wake_at - now()).unwrap_or(0));
             tokio::select! {
                 biased;
                 () = context.stopping.wait() => break,
@@ -76,6 +93,10 @@ impl Scraper {
                     continue;
                 }
                 () = clock::timer(wait) => {}
+            }
+            if self.write_at.is_some() {
+                self.write().await;
+                continue;
             }
             // A scrape that the shutdown interrupts says nothing about the target.
             let round = tokio::select! {
@@ -119,7 +140,7 @@ impl Scraper {
         let own = if scraped.is_some() { hoped_for } else { Lease { health: Health::Down, ..hoped_for } };
         match own.preceded_by(&others, self.target()) {
             Some(recorder) => Round::Standby { recorder: recorder.clone(), attempt: Some(attempt) },
-            None => Round::Own { recorder: own, attempt, scraped },
+            None => Round::Own { recorder: own, attempt, scraped: Box::new(scraped) },
         }
     }
 
@@ -173,6 +194,12 @@ impl Scraper {
     }
 
     async fn parse(&self, fetched: Fetched, time: i64) -> Result<Scraped, ScrapeError> {
+        let job = &self.assignment.pool.job;
+        if let Ok(body) = fetched.body(INLINE_BYTES_MAX.min(job.http.body_bytes_max))
+            && body.len() <= INLINE_BYTES_MAX
+        {
+            return Ok(read_response(&body, fetched.format, job, self.target(), time)?);
+        }
         let assignment = self.assignment.clone();
         self.context
             .compute(move || {
@@ -192,7 +219,7 @@ impl Scraper {
                 self.publish(TargetState { recorder: Some(recorder), is_standby: true, attempt, write_error: None });
             }
             Round::Own { recorder, attempt, scraped } => {
-                self.record(&recorder, &attempt, scraped).await;
+                self.record(&recorder, &attempt, *scraped).await;
                 let write_error = self.state.lock().write_error.clone();
                 let attempt = Some(attempt);
                 self.publish(TargetState { recorder: Some(recorder), is_standby: false, attempt, write_error });
@@ -214,8 +241,9 @@ impl Scraper {
         let Attempt { time, duration, .. } = *attempt;
         let rounds = self.rounds.clone();
         let assignment = self.assignment.clone();
-        let completed =
-            self.context.compute(move || rounds.lock().record(&assignment.target, scraped, time, duration)).await;
+        let series = rounds.lock().series().max(scraped.as_ref().map_or(0, Scraped::series));
+        let complete = move || rounds.lock().record(&assignment.target, scraped, time, duration);
+        let completed = if series <= INLINE_SERIES_MAX { Ok(complete()) } else { self.context.compute(complete).await };
         let mut round = match completed {
             Ok(round) => round,
             Err(error) => return self.note_write_error(Some(not_stored(error))),
@@ -233,8 +261,13 @@ impl Scraper {
         }
         self.lease = lease;
         self.gathering.add(round);
-        if is_news || self.gathering.rounds() >= rounds_per_write {
+        let is_complete = self.gathering.rounds() >= rounds_per_write;
+        let now = now();
+        let write_at = if self.gathering.samples() < WAITING_SAMPLES_MAX { self.target().write_time(now) } else { now };
+        if is_news || (is_complete && write_at == now) {
             self.write().await;
+        } else if is_complete {
+            self.write_at = Some(write_at);
         }
     }
 
@@ -264,8 +297,10 @@ impl Scraper {
     }
 
     async fn write(&mut self) {
+        self.write_at = None;
         let mut samples = self.gathering.take();
         samples.origin = self.context.members.my_name();
+        let samples = Arc::new(samples);
         let error = match self.write_when_not_busy(&samples).await {
             Ok(WriteReport { refusal: None, .. }) => None,
             Ok(WriteReport { refusal: Some(refusal), .. }) => {
@@ -281,7 +316,7 @@ impl Scraper {
     }
 
     /// Tries for up to one interval.
-    async fn write_when_not_busy(&self, samples: &Samples) -> Result<WriteReport, Refusal> {
+    async fn write_when_not_busy(&self, samples: &Arc<Samples>) -> Result<WriteReport, Refusal> {
         let _write = self.context.writes.acquire().await;
         let deadline = Instant::now() + self.target().interval;
         loop {

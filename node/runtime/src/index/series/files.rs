@@ -21,6 +21,7 @@ use crate::base::data_dir::SERIES_DIR;
 use crate::base::error::RunError;
 use crate::base::limits::SERIES_PAGES_BYTES;
 use crate::base::os::files::sync_dir;
+use crate::crdt::retention::FreeSpace;
 
 const MANIFEST: &str = "manifest";
 /// The size of the data directory is measured every second, except for folders that have not changed for a while.
@@ -99,13 +100,18 @@ impl Files {
             };
         }
         // The cache must not keep erased labels either.
-        self.pages.clear();
+        self.pages.retain(|(file, _), _| !files.contains(file));
         for (folder, path) in last_of_folder.iter().filter(|(folder, _)| folder.is_dir()) {
             sync_dir(path)?;
             // This fails unless the folder is empty.
             let _ = fs::remove_dir(folder);
         }
         Ok(())
+    }
+
+    /// Returns the free space of its disk; `None` before the first file is written.
+    pub(super) fn free_bytes(&self) -> Option<u64> {
+        FreeSpace::of(&self.dir, None).map(|space| space.free)
     }
 
     pub(super) fn take_damaged(&self) -> BTreeSet<u64> {

@@ -10,7 +10,7 @@ use vigil_model::{BlockRef, LogNumber};
 use super::losses::KnownLosses;
 
 /// The version of the manifest and of the segments' pages. An index of another version is rebuilt.
-const VERSION: u8 = 2;
+const VERSION: u8 = 3;
 
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Manifest {

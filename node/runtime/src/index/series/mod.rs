@@ -1,5 +1,6 @@
 //! Metric samples: writes them into this node's log, and keeps the series index of all logs for queries.
 
+mod downsampling;
 mod files;
 mod follower;
 mod inheritance;
@@ -22,7 +23,9 @@ use vigil_model::{Class, ranges};
 use vigil_node::Refusal;
 use vigil_promql::StorageError;
 
+pub(crate) use self::downsampling::Downsampling;
 pub(crate) use self::follower::IndexFollower;
+use self::follower::Merger;
 pub(crate) use self::loans::Lenders;
 use self::writing::SampleWriter;
 use crate::base::cluster::members::Members;
@@ -31,6 +34,7 @@ use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::task::{blocking, spawned};
 use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 use crate::crdt::erased::mask::ErasureMask;
+use crate::crdt::retention::RetentionTracker;
 
 /// How long new blocks gather before the index adds them. A query does not wait for this.
 const GATHER: Duration = Duration::from_millis(250);
@@ -46,8 +50,13 @@ pub(crate) struct SeriesStore {
 }
 
 impl SeriesStore {
-    pub(crate) fn new(foundation: &Foundation, mask: Arc<ErasureMask>, cipher: Option<Arc<dyn Cipher>>) -> SeriesStore {
-        let follower = Arc::new(IndexFollower::new(foundation, mask, cipher));
+    pub(crate) fn new(
+        foundation: &Foundation,
+        mask: Arc<ErasureMask>,
+        retention: Arc<RetentionTracker>,
+        cipher: Option<Arc<dyn Cipher>>,
+    ) -> SeriesStore {
+        let follower = Arc::new(IndexFollower::new(foundation, mask, retention, cipher));
         let writer = Arc::new(SampleWriter::new(foundation, follower.clone()));
         SeriesStore { writer, follower, members: foundation.members.clone() }
     }
@@ -78,9 +87,9 @@ impl SeriesStore {
     }
 
     /// Returns once the accepted samples are durable. After an error, some may be; writing them again is harmless.
-    pub(crate) async fn write(&self, samples: Samples) -> Result<WriteReport, Refusal> {
+    pub(crate) async fn write(&self, samples: impl Into<Arc<Samples>>) -> Result<WriteReport, Refusal> {
         // A write that its sender gives up must still end before a new numbering begins.
-        let written = spawned(self.writer.clone().write(samples)).await;
+        let written = spawned(self.writer.clone().write(samples.into())).await;
         written.unwrap_or_else(|error| Err(Refusal::Store(error.to_string())))
     }
 
@@ -110,6 +119,7 @@ impl SeriesStore {
             ranges::touches(&head.absent_seqs(Class::Metrics), &seqs).then(|| members.name(&head.log.node))
         };
         IndexReader::new(self.follower.index.clone(), Arc::new(author_if_absent), warnings)
+            .offering_hours(self.follower.has_hours())
     }
 }
 
@@ -129,6 +139,10 @@ impl SeriesBackend for SeriesStore {
     fn write_samples(&self, samples: Samples) -> Boxed<'_, Result<WriteReport, Refusal>> {
         Box::pin(self.write(samples))
     }
+
+    fn resource_labels(&self) -> Vec<String> {
+        self.writer.settings.resource_labels.clone()
+    }
 }
 
 impl BlockingWorker for Arc<IndexFollower> {
@@ -146,6 +160,7 @@ impl Subsystem for SeriesStore {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         let plan = Plan::new("series-index").wake_on(tasks.log_changes()).debounce(GATHER);
         tasks.blocking_worker(plan, self.follower.clone());
+        tasks.blocking_worker(Plan::new("series-merge").long_rounds(), Merger(self.follower.clone()));
         Ok(())
     }
 

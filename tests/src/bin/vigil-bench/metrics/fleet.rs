@@ -61,7 +61,7 @@ impl Requests {
     pub(super) fn new(recordings: &Recordings, load: &Load) -> Requests {
         // Within the last whole hour, so that no system has to begin a new block or day.
         let start = (now_millis() / HOUR_MS - 1) * HOUR_MS + HOUR_MS / 4;
-        let waves: Vec<Vec<f64>> = recordings.pods.iter().flatten().filter_map(factors).collect();
+        let waves = waves(recordings);
         let mut hosts: Vec<Host<'_>> = (0..load.hosts).map(|number| Host::new(number, recordings, &waves)).collect();
         let series: usize = hosts.iter().map(|host| host.series.len()).sum();
         let senders = hosts.chunks_mut(load.hosts.div_ceil(SENDERS));
@@ -107,6 +107,11 @@ fn draw(seed: impl Hash) -> u64 {
     let mut hasher = DefaultHasher::new();
     seed.hash(&mut hasher);
     hasher.finish()
+}
+
+/// Returns the curves that moving series follow.
+pub(super) fn waves(recordings: &Recordings) -> Vec<Vec<f64>> {
+    recordings.pods.iter().flatten().filter_map(factors).collect()
 }
 
 impl<'a> Host<'a> {
@@ -175,5 +180,50 @@ impl Wave<'_> {
 
     fn rounded(&self, value: f64) -> f64 {
         (value * self.resolution).round() / self.resolution
+    }
+}
+
+/// A series of the recorded scrape on some host.
+pub(super) struct SampledSeries<'a> {
+    pub(super) scraped: &'a Scraped,
+    pub(super) host: usize,
+    motion: Motion<'a>,
+}
+
+impl<'a> SampledSeries<'a> {
+    /// Returns `count` series of a host, spread evenly over the scrape.
+    pub(super) fn of_host(
+        recordings: &'a Recordings,
+        waves: &'a [Vec<f64>],
+        host: usize,
+        count: usize,
+    ) -> Vec<SampledSeries<'a>> {
+        let lines = recordings.scrape.iter().enumerate().step_by(recordings.scrape.len() / count).take(count);
+        lines
+            .map(|(line, scraped)| SampledSeries { scraped, host, motion: Motion::of(scraped, line, host, waves) })
+            .collect()
+    }
+
+    pub(super) fn is_growing(&self) -> bool {
+        matches!(self.motion, Motion::Counter { .. })
+    }
+
+    pub(super) fn name(&self) -> &'a str {
+        self.scraped.labels.iter().find(|(name, _)| name == "__name__").map_or("", |(_, value)| value)
+    }
+
+    /// Returns its labels without the name.
+    pub(super) fn labels(&self) -> impl Iterator<Item = (&'a str, &'a str)> {
+        let all = self.scraped.labels.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        all.filter(|(name, value)| !["__name__", "instance", "job"].contains(name) && !value.is_empty())
+    }
+
+    /// Must be called for each scrape in turn. A curve is a day long, so each hour begins at another place of it:
+    /// months must not be a repetition that compression can find.
+    pub(super) fn value(&mut self, scrape: usize) -> f64 {
+        match self.motion {
+            Motion::Constant(value) => value,
+            _ => self.motion.value(scrape + draw(scrape / 60) as u32 as usize),
+        }
     }
 }

@@ -9,7 +9,7 @@ use vigil_tests::{Client, Usage, ended_children_cpu_s};
 use super::Load;
 use super::fleet::Requests;
 use super::queries::{self, QUERIES};
-use super::systems::System;
+use super::systems::{Setup, System};
 
 /// How long a system may be too busy for one request.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -18,7 +18,7 @@ pub(super) fn measure(system: &System, load: &Load, requests: &Requests) -> anyh
     let place = tempfile::tempdir()?;
     let dir = place.path().join("data");
     let earlier_cpu_s = ended_children_cpu_s();
-    let running = system.start(&dir)?;
+    let running = system.start(&dir, &Setup::default())?;
     let client = running.client();
     send_all(&client, requests)?;
     running.settle()?;
@@ -58,7 +58,7 @@ fn send_all(client: &Client, requests: &Requests) -> anyhow::Result<()> {
     })
 }
 
-fn send(client: &Client, body: &[u8]) -> anyhow::Result<()> {
+pub(super) fn send(client: &Client, body: &[u8]) -> anyhow::Result<()> {
     let begun = Instant::now();
     loop {
         let answer = client.post(PATH, &V1_HEADERS, body)?;

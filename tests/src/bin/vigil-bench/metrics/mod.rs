@@ -1,12 +1,14 @@
 //! Compares Vigil with Prometheus and VictoriaMetrics on the same samples: remote write, disk, queries and memory.
 //!
 //! `VIGIL_BENCH_SAMPLES` is the folder that [`recordings`] reads. `VIGIL_BENCH_PROMETHEUS` and
-//! `VIGIL_BENCH_VICTORIAMETRICS` are programs, and `VIGIL_BENCH_LOADS` may name some of the [`LOADS`].
+//! `VIGIL_BENCH_VICTORIAMETRICS` are programs, and `VIGIL_BENCH_LOADS` may name some of the [loads](load_names).
 
 mod fleet;
+mod history;
 mod measure;
 mod queries;
 mod recordings;
+mod scraping;
 mod systems;
 mod table;
 
@@ -16,6 +18,7 @@ use anyhow::Context;
 use serde_json::{Value, json};
 
 use self::fleet::Requests;
+use self::history::HISTORIES;
 use self::recordings::Recordings;
 use self::systems::System;
 pub(crate) use self::table::table;
@@ -40,7 +43,8 @@ pub(crate) fn all() -> anyhow::Result<Value> {
     let dir = std::env::var("VIGIL_BENCH_SAMPLES").context("--samples must name a folder; see --help")?;
     let recordings = Recordings::read(Path::new(&dir))?;
     let mut report = serde_json::Map::new();
-    for load in chosen_loads()? {
+    let chosen = chosen_loads()?;
+    for load in LOADS.iter().filter(|load| chosen.contains(&load.name)) {
         let requests = Requests::new(&recordings, load);
         let mut figures = json!({ "series": requests.series, "samples": requests.samples });
         for system in System::from_environment() {
@@ -50,11 +54,22 @@ pub(crate) fn all() -> anyhow::Result<Value> {
         figures["error"] = json!(queries::difference(&figures[systems::VIGIL], &figures[systems::PROMETHEUS]));
         report.insert(load.name.to_owned(), figures);
     }
+    let waves = fleet::waves(&recordings);
+    if chosen.contains(&scraping::NAME) {
+        report.insert(scraping::NAME.to_owned(), scraping::measure(&recordings, &waves)?);
+    }
+    for history in HISTORIES.iter().filter(|history| chosen.contains(&history.name)) {
+        report.insert(history.name.to_owned(), history.measure(&recordings, &waves)?);
+    }
     Ok(report.into())
 }
 
-fn chosen_loads() -> anyhow::Result<Vec<&'static Load>> {
-    let Ok(names) = std::env::var("VIGIL_BENCH_LOADS") else { return Ok(LOADS.iter().collect()) };
-    let find = |name| LOADS.iter().find(|load| load.name == name).with_context(|| format!("there is no load `{name}`"));
+fn load_names() -> impl Iterator<Item = &'static str> {
+    LOADS.iter().map(|load| load.name).chain([scraping::NAME]).chain(HISTORIES.iter().map(|history| history.name))
+}
+
+fn chosen_loads() -> anyhow::Result<Vec<&'static str>> {
+    let Ok(names) = std::env::var("VIGIL_BENCH_LOADS") else { return Ok(load_names().collect()) };
+    let find = |name| load_names().find(|known| *known == name).with_context(|| format!("there is no load `{name}`"));
     names.split(',').map(find).collect()
 }

@@ -9,7 +9,7 @@ use super::fleet::{INTERVAL_MS, Requests};
 
 /// A query is repeated for this long, because CPU time is counted in hundredths of a second.
 const REPEAT_FOR: Duration = Duration::from_secs(1);
-const RUNS_MIN: usize = 5;
+const RUNS_MIN: usize = 3;
 /// How far the sums of two answers may differ, relative to their size.
 const TOLERANCE: f64 = 1e-9;
 
@@ -38,19 +38,29 @@ pub(super) fn time(query: &Query, client: &Client, pid: u32, requests: &Requests
         true => ("/api/v1/query_range", vec![("query", query.text), ("start", &start), ("end", &end), ("step", &step)]),
         false => ("/api/v1/query", vec![("query", query.text), ("time", &end)]),
     };
-    let first = client.get(path, &parameters)?;
-    anyhow::ensure!(first.status == 200, "{}: HTTP {}: {}", query.text, first.status, first.text);
+    time_request(client, pid, path, &parameters)
+}
+
+/// Like [`time`], for any request of Prometheus's API.
+pub(super) fn time_request(
+    client: &Client,
+    pid: u32,
+    path: &str,
+    parameters: &[(&str, &str)],
+) -> anyhow::Result<Value> {
+    let first = client.get(path, parameters)?;
+    anyhow::ensure!(first.status == 200, "{parameters:?}: HTTP {}: {}", first.status, first.text);
     let values = values(&first.json());
-    anyhow::ensure!(!values.is_empty(), "{} finds nothing: {}", query.text, first.text);
+    anyhow::ensure!(!values.is_empty(), "{parameters:?} finds nothing: {}", first.text);
 
     let earlier_cpu_s = Usage::of(pid).cpu_s;
     let mut wall_ms = Vec::new();
     let begun = Instant::now();
     while wall_ms.len() < RUNS_MIN || begun.elapsed() < REPEAT_FOR {
         let sent = Instant::now();
-        let answer = client.get(path, &parameters)?;
+        let answer = client.get(path, parameters)?;
         wall_ms.push(sent.elapsed().as_secs_f64() * 1_000.0);
-        anyhow::ensure!(answer.status == 200, "{}: HTTP {}: {}", query.text, answer.status, answer.text);
+        anyhow::ensure!(answer.status == 200, "{parameters:?}: HTTP {}: {}", answer.status, answer.text);
     }
     let cpu_ms = (Usage::of(pid).cpu_s - earlier_cpu_s) * 1_000.0 / wall_ms.len() as f64;
     wall_ms.sort_by(f64::total_cmp);
@@ -58,8 +68,11 @@ pub(super) fn time(query: &Query, client: &Client, pid: u32, requests: &Requests
     Ok(json!({ "wall_ms": wall_ms[wall_ms.len() / 2], "cpu_ms": cpu_ms, "points": values.len(), "sum": sum }))
 }
 
-/// Returns the values of all points of a vector or matrix.
+/// Returns the values of all points of a vector or matrix, or a 1 for each item of a listing.
 fn values(answer: &Value) -> Vec<f64> {
+    if let Some(items) = answer["data"].as_array() {
+        return vec![1.0; items.len()];
+    }
     let all_series = answer["data"]["result"].as_array().into_iter().flatten();
     let points =
         all_series.flat_map(|series| series["values"].as_array().into_iter().flatten().chain(series.get("value")));

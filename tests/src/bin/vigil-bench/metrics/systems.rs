@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use vigil_tests::{Client, NodeOptions, NodeProcess, data_size, dir_size, free_port};
+use vigil_tests::{Client, NodeOptions, NodeProcess, TestClock, data_size, dir_size, free_port};
 
 use crate::peer::Peer;
 
@@ -27,6 +27,16 @@ pub(super) enum Running {
     VictoriaMetrics(Peer),
 }
 
+/// What differs from the defaults.
+#[derive(Default)]
+pub(super) struct Setup {
+    /// The content of `prometheus.yml`, on one line.
+    pub(super) scraping: Option<String>,
+    /// Lets Vigil live through the times of the samples. The others go by those times alone.
+    pub(super) clock: Option<TestClock>,
+    pub(super) vigil_settings: &'static str,
+}
+
 impl System {
     pub(super) fn from_environment() -> Vec<System> {
         let program = |variable| std::env::var_os(variable).map(PathBuf::from);
@@ -45,29 +55,35 @@ impl System {
     }
 
     /// Starts it on a free loopback port.
-    pub(super) fn start(&self, dir: &Path) -> anyhow::Result<Running> {
+    pub(super) fn start(&self, dir: &Path, setup: &Setup) -> anyhow::Result<Running> {
         let address = format!("127.0.0.1:{}", free_port());
+        let settings = dir.with_extension("yaml");
+        std::fs::write(&settings, setup.scraping.as_deref().unwrap_or_default())?;
         match self {
             System::Vigil => {
                 // The largest load is slightly beyond the default.
                 let environment = vec![("VIGIL_METRICS__MAX_SERIES".to_owned(), "1100000".to_owned())];
-                let options = NodeOptions { http: Some(address), environment, ..NodeOptions::default() };
+                let scraping = setup.scraping.as_ref().map(|jobs| format!("scrape: {jobs}\n")).unwrap_or_default();
+                std::fs::write(&settings, scraping + setup.vigil_settings)?;
+                let mut arguments = vec!["--config".to_owned(), settings.display().to_string()];
+                arguments.extend(setup.clock.iter().flat_map(TestClock::arguments));
+                let options = NodeOptions { http: Some(address), environment, arguments, ..NodeOptions::default() };
                 Ok(Running::Vigil(NodeProcess::start_with(dir, &options)))
             }
             System::Prometheus(program) => {
-                let settings = dir.with_extension("yaml");
-                std::fs::write(&settings, "")?;
                 let mut command = Command::new(program);
                 command.arg(format!("--config.file={}", settings.display()));
                 command.arg(format!("--storage.tsdb.path={}", dir.display()));
                 command.arg(format!("--web.listen-address={address}"));
                 command.args(["--web.enable-remote-write-receiver", "--web.enable-admin-api"]);
+                command.arg("--storage.tsdb.retention.time=2y");
                 Peer::start(&mut command, &address, "/-/ready", dir).map(Running::Prometheus)
             }
             System::VictoriaMetrics(program) => {
                 let mut command = Command::new(program);
                 command.args([format!("-httpListenAddr={address}"), format!("-storageDataPath={}", dir.display())]);
-                command.arg("-search.disableCache");
+                command.args(["-search.disableCache", "-retentionPeriod=2y"]);
+                command.args(setup.scraping.iter().map(|_| format!("-promscrape.config={}", settings.display())));
                 Peer::start(&mut command, &address, "/health", dir).map(Running::VictoriaMetrics)
             }
         }

@@ -2,8 +2,7 @@
 
 use serde_json::Value;
 
-use super::LOADS;
-use super::queries::QUERIES;
+use super::load_names;
 use super::systems::{PROMETHEUS, VICTORIA_METRICS, VIGIL};
 use crate::search::number;
 
@@ -12,9 +11,11 @@ const SYSTEMS: [&str; 3] = [VIGIL, PROMETHEUS, VICTORIA_METRICS];
 /// A row's label, the place of its figure in a system's report, and its decimal places.
 type Figure = (&'static str, &'static str, usize);
 
-const STORING: [Figure; 4] = [
+const STORING: [Figure; 6] = [
+    ("a scrape, ms of CPU", "/scrape_cpu_ms", 2),
+    ("a scrape, bytes written to disk", "/scrape_written_bytes", 0),
     ("remote write, samples per CPU-second", "/samples_per_cpu_s", 0),
-    ("the same with compaction", "/compacted_samples_per_cpu_s", 0),
+    ("remote write and compaction, samples per CPU-second", "/compacted_samples_per_cpu_s", 0),
     ("disk after compaction, bytes per sample", "/bytes_per_sample", 2),
     ("peak memory, MiB", "/rss_peak_mib", 0),
 ];
@@ -29,8 +30,8 @@ const GROWTH: [Figure; 4] = [
 /// Renders what [`super::all`] returns.
 pub(crate) fn table(report: &Value) -> String {
     let mut lines = vec![format!("| | {} |", SYSTEMS.join(" | ")), "|---|---:|---:|---:|".to_owned()];
-    for load in &LOADS {
-        lines.extend(report.get(load.name).into_iter().flat_map(|figures| load_rows(load.name, figures)));
+    for load in load_names() {
+        lines.extend(report.get(load).into_iter().flat_map(|figures| load_rows(load, figures)));
     }
     if let (Some(base), Some(tenfold)) = (report.get("base"), report.get("tenfold")) {
         lines.push(row("**tenfold divided by base**", |_| String::new()));
@@ -39,7 +40,7 @@ pub(crate) fn table(report: &Value) -> String {
             lines.push(row(label, |system| number(&ratio(system).into(), decimals)));
         }
     }
-    let errors = LOADS.iter().filter_map(|load| report[load.name]["error"].as_str());
+    let errors = load_names().filter_map(|load| report[load]["error"].as_str());
     lines.extend(errors.map(|error| format!("\n{error}")));
     lines.join("\n")
 }
@@ -53,9 +54,9 @@ fn load_rows(name: &str, figures: &Value) -> Vec<String> {
             rows.push(row(label, |system| number(at(&figures[system], place), decimals)));
         }
     }
-    for query in QUERIES.iter().filter(|query| !figures[VIGIL]["queries"][query.name].is_null()) {
-        rows.push(row(&format!("{}, ms (of CPU)", query.name), |system| {
-            let timed = &figures[system]["queries"][query.name];
+    for query in figures[VIGIL]["queries"].as_object().into_iter().flat_map(|queries| queries.keys()) {
+        rows.push(row(&format!("{query}, ms (of CPU)"), |system| {
+            let timed = &figures[system]["queries"][query];
             format!("{} ({})", number(&timed["wall_ms"], 1), number(&timed["cpu_ms"], 1))
         }));
     }

@@ -3,6 +3,7 @@
 //! The work comes in short steps under one lock. The subsystem's worker takes them, and so does a query that would
 //! otherwise miss a write. A failure never stops the log: the index pauses, and queries say that it is behind.
 
+mod merging;
 mod open_index;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -17,6 +18,7 @@ use vigil_model::LogId;
 use vigil_model::cipher::Cipher;
 use vigil_node::HiddenEvents;
 
+pub(super) use self::merging::Merger;
 use self::open_index::OpenIndex;
 use super::files::Files;
 use crate::base::cluster::members::Members;
@@ -24,6 +26,7 @@ use crate::base::error::RunError;
 use crate::base::shared::Shared;
 use crate::base::subsystem::Foundation;
 use crate::crdt::erased::mask::ErasureMask;
+use crate::crdt::retention::RetentionTracker;
 
 /// How long queries wait for an index that has fallen behind. After that, they answer at once with a warning.
 const QUERIES_WAIT_FOR: Duration = Duration::from_secs(10);
@@ -38,6 +41,8 @@ pub(crate) enum FollowError {
     Store(#[from] StoreError),
     #[error(transparent)]
     Sync(#[from] vigil_crdt::CommitError),
+    #[error(transparent)]
+    Merge(#[from] vigil_metrics::index::MergeError<RunError>),
     #[error("the series index panicked")]
     Panic,
 }
@@ -58,6 +63,11 @@ pub(crate) struct IndexFollower {
     /// The hidden records that the index leaves out.
     applied_mask: Mutex<Arc<HiddenEvents>>,
     state: Mutex<State>,
+    retention: Arc<RetentionTracker>,
+    /// Held while a merged segment is written.
+    merging: Mutex<()>,
+    /// The setting `storage.max_disk`.
+    max_disk: Option<u64>,
 }
 
 #[derive(Default)]
@@ -107,6 +117,7 @@ impl IndexFollower {
     pub(super) fn new(
         foundation: &Foundation,
         mask: Arc<ErasureMask>,
+        retention: Arc<RetentionTracker>,
         cipher: Option<Arc<dyn Cipher>>,
     ) -> IndexFollower {
         IndexFollower {
@@ -122,6 +133,9 @@ impl IndexFollower {
             applied_mask: Mutex::new(mask.events()),
             mask,
             state: Mutex::default(),
+            retention,
+            merging: Mutex::default(),
+            max_disk: foundation.settings.storage.max_disk,
         }
     }
 
@@ -163,6 +177,9 @@ impl IndexFollower {
 
     /// Returns once no file of the index has a record that is hidden, erased or deleted.
     pub(crate) fn purge(&self) -> Result<(), FollowError> {
+        let _merging = self.merging.lock();
+        self.with_open(&mut self.state.lock(), |open| open.forget_losses(self))?;
+        self.rewrite_without_lost_members();
         self.with_open(&mut self.state.lock(), |open| open.purge(self))
     }
 

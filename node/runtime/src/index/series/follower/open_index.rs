@@ -1,12 +1,12 @@
 //! The steps that change the series index: adding bodies, forgetting lost ones, and writing segments.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use vigil_crdt::StoreError;
-use vigil_metrics::index::{DecodedBody, Index, NumberingId, Segment};
+use vigil_metrics::index::{DecodedBody, Index, Merge, NumberingId, PageSource, Segment};
 use vigil_model::{BlockRef, Class, ranges};
 
 use super::{FollowError, IndexFollower, Progress};
@@ -44,6 +44,8 @@ pub(super) struct OpenIndex {
     next_file: u64,
     /// Files that are to be deleted.
     obsolete: BTreeSet<u64>,
+    /// The inputs of merges. They become obsolete when the last query that knows them has ended.
+    replaced: BTreeMap<u64, Weak<dyn PageSource>>,
     losses: KnownLosses,
     check_dropped_at: Instant,
     unreadable: BTreeSet<Block>,
@@ -83,6 +85,7 @@ impl OpenIndex {
             next_file: present.iter().chain(stored.keys()).max().map_or(1, |last| last + 1),
             obsolete: present.iter().filter(|file| !stored.contains_key(file)).copied().collect(),
             stored,
+            replaced: BTreeMap::new(),
             losses: manifest.losses,
             check_dropped_at: now,
             unreadable: manifest.unreadable,
@@ -117,6 +120,8 @@ impl OpenIndex {
         if !damaged.is_empty() {
             self.forget_files(&mut follower.index.write(), &damaged);
         }
+        self.obsolete.extend(self.replaced.iter().filter(|(_, pages)| pages.strong_count() == 0).map(|(file, _)| file));
+        self.replaced.retain(|file, _| !self.obsolete.contains(file));
         if !self.obsolete.is_empty() {
             self.remove_obsolete(follower)?;
             self.save(follower)?;
@@ -142,11 +147,51 @@ impl OpenIndex {
         Ok(!is_whole)
     }
 
-    pub(super) fn purge(&mut self, follower: &IndexFollower) -> Result<(), FollowError> {
+    pub(super) fn forget_losses(&mut self, follower: &IndexFollower) -> Result<(), FollowError> {
         self.forget_erased(follower);
         self.forget_dropped(follower);
         // The manifest has no labels or samples, and the next start notices that these files are gone.
         self.remove_obsolete(follower)
+    }
+
+    /// Deletes the remaining files that may have forgotten records.
+    pub(super) fn purge(&mut self, follower: &IndexFollower) -> Result<(), FollowError> {
+        let mut index = follower.index.write();
+        let with_losses = index.segments().filter(|(_, segment)| segment.has_lost_members());
+        let files = with_losses.map(|(_, segment)| segment.file).collect();
+        self.discard(index.forget_files(&files));
+        drop(index);
+        self.obsolete.extend(std::mem::take(&mut self.replaced).into_keys());
+        self.remove_obsolete(follower)
+    }
+
+    pub(super) fn new_file(&mut self) -> u64 {
+        self.next_file += 1;
+        self.next_file - 1
+    }
+
+    /// Returns whether the merged segment has taken the place of its inputs.
+    pub(super) fn finish_merge(
+        &mut self,
+        follower: &IndexFollower,
+        merge: &Merge,
+        file: u64,
+        written: Result<ListedSegment, FollowError>,
+    ) -> Result<bool, FollowError> {
+        self.obsolete.insert(file);
+        let ListedSegment { numbering, stored, layout, .. } = written?;
+        let pages = follower.files.open_segment(file, stored.note);
+        if !follower.index.write().finish_merge(merge, numbering, Segment { file, layout, pages }) {
+            return Ok(false);
+        }
+        self.obsolete.remove(&file);
+        self.stored.insert(file, stored);
+        for input in merge.segments() {
+            self.stored.remove(&input.file);
+            self.replaced.insert(input.file, Arc::downgrade(&input.pages));
+        }
+        self.save(follower)?;
+        Ok(true)
     }
 
     pub(super) fn close(&mut self, follower: &IndexFollower) -> Result<(), FollowError> {
@@ -190,21 +235,22 @@ impl OpenIndex {
             if follower.store.log_id(log) == Some(follower.own_log) {
                 follower.own_losses_end.fetch_max(seqs.last().map_or(0, |last| last.end), Ordering::Release);
             }
-            for file in index.forget(log, &seqs) {
-                self.stored.remove(&file);
-                self.obsolete.insert(file);
-            }
+            self.discard(index.forget(log, &seqs));
         }
     }
 
     fn forget_files(&mut self, index: &mut Index, files: &BTreeSet<u64>) {
-        for file in files {
-            if self.stored.remove(file).is_some() {
-                tracing::warn!(file, "a segment of the series index is lost or damaged: rebuilding it from the log");
-                self.obsolete.insert(*file);
-            }
+        for file in files.iter().filter(|file| self.stored.contains_key(file)) {
+            tracing::warn!(file, "a segment of the series index is lost or damaged: rebuilding it from the log");
         }
-        index.forget_files(files);
+        self.discard(index.forget_files(files));
+    }
+
+    fn discard(&mut self, files: Vec<u64>) {
+        for file in files {
+            self.stored.remove(&file);
+            self.obsolete.insert(file);
+        }
     }
 
     fn remove_obsolete(&mut self, follower: &IndexFollower) -> Result<(), FollowError> {
@@ -344,8 +390,7 @@ impl OpenIndex {
     }
 
     fn write_segment(&mut self, follower: &IndexFollower, numbering: NumberingId) -> Result<(), FollowError> {
-        let file = self.next_file;
-        self.next_file += 1;
+        let file = self.new_file();
         // Until it is complete.
         self.obsolete.insert(file);
         let mut writer = follower.files.create_segment(file)?;

@@ -1,12 +1,14 @@
 //! Lists of integers that change slowly or steadily, such as times and counters.
 //!
 //! ```text
-//! count │ first │ scale │ for each 16 differences: change of their minimum │ width u8 │ their excess in `width` bits
+//! count │ first │ step │ scale │ for each 16 differences: change of their minimum │ width u8 │ their excess in `width` bits
 //! ```
-//! The scale divides all differences, as the page size does those of memory gauges. It is 0 for a constant list, which
-//! ends there. All arithmetic wraps.
+//! The step is the first difference, and is subtracted from all. The scale divides what remains, as the page size does
+//! for memory gauges. It is 0 for a list with even steps, which ends there. All arithmetic wraps.
 
 use vigil_model::{Reader, put_varint, unzigzag, zigzag};
+
+use crate::limits::CHUNK_ROWS_MAX;
 
 const GROUP: usize = 16;
 
@@ -15,6 +17,9 @@ pub(super) fn put(out: &mut Vec<u8>, values: &[i64]) {
     let Some(first) = values.first() else { return };
     put_varint(out, zigzag(*first));
     let mut differences: Vec<i64> = values.windows(2).map(|pair| pair[1].wrapping_sub(pair[0])).collect();
+    let step = differences.first().copied().unwrap_or(0);
+    put_varint(out, zigzag(step));
+    differences.iter_mut().for_each(|difference| *difference = difference.wrapping_sub(step));
     let scale = common_divisor(&differences);
     put_varint(out, scale);
     if scale == 0 {
@@ -69,18 +74,19 @@ fn put_bits(out: &mut Vec<u8>, numbers: impl Iterator<Item = u64> + Clone) {
 
 /// Appends a list to `out`.
 pub(super) fn read(reader: &mut Reader<'_>, out: &mut Vec<i64>) -> Option<()> {
-    let count = usize::try_from(reader.varint()?).ok()?;
+    let count = usize::try_from(reader.varint()?).ok().filter(|count| *count <= CHUNK_ROWS_MAX)?;
     if count == 0 {
         return Some(());
     }
     let mut value = unzigzag(reader.varint()?);
+    let step = unzigzag(reader.varint()?);
     let scale = reader.varint()?.cast_signed();
-    let start = out.len();
-    out.try_reserve(count).ok()?;
-    out.resize(start + count, value);
     if scale == 0 {
+        out.extend((0..count as i64).map(|position| value.wrapping_add(step.wrapping_mul(position))));
         return Some(());
     }
+    let start = out.len();
+    out.resize(start + count, value);
     let mut minimum = 0_i64;
     // A copy with room after its end lets every number be loaded with one read of 16 bytes.
     let mut padded = [0; GROUP * 8 + 16];
@@ -94,7 +100,7 @@ pub(super) fn read(reader: &mut Reader<'_>, out: &mut Vec<i64>) -> Option<()> {
             let bit = position * width;
             let word = u128::from_le_bytes(*padded[bit / 8..].first_chunk()?);
             let excess = (word >> (bit % 8)) as u64 & mask;
-            value = value.wrapping_add(minimum.wrapping_add_unsigned(excess).wrapping_mul(scale));
+            value = value.wrapping_add(step).wrapping_add(minimum.wrapping_add_unsigned(excess).wrapping_mul(scale));
             *slot = value;
         }
     }

@@ -1,0 +1,102 @@
+//! Decides what the streams of several origins with the same labels stand for: one series, or several.
+//!
+//! Replicas see the same thing, and [fill each other's gaps](super::origins). Resources that follow one another, as
+//! after a restart, continue one series. Resources that send at the same time are different series.
+
+use std::collections::BTreeMap;
+
+use vigil_promql::Aggregate;
+
+use super::join::{Sample, join, join_deltas};
+use super::{deltas, origins};
+use crate::origin::Origin;
+
+/// Tells apart the series that were sent with the same labels.
+pub(super) const RESOURCE_LABEL: &str = "vigil_resource";
+/// Its value for deltas beside cumulative samples.
+const DELTAS: &str = "deltas";
+
+/// The samples of each replica.
+type Replicas<'a> = BTreeMap<&'a str, Vec<Sample>>;
+
+/// The samples with the same labels, by resource.
+#[derive(Default)]
+pub(super) struct Streams<'a> {
+    cumulative: BTreeMap<&'a str, Replicas<'a>>,
+    deltas: BTreeMap<&'a str, Vec<Sample>>,
+}
+
+/// A series as a query sees it.
+pub(super) struct JoinedSeries<'a> {
+    /// The value of [`RESOURCE_LABEL`]; empty if it needs none.
+    pub(super) resource: &'a str,
+    pub(super) is_of_deltas: bool,
+    pub(super) samples: Vec<Sample>,
+}
+
+impl<'a> Streams<'a> {
+    pub(super) fn add(&mut self, origin: Origin<'a>, mut samples: Vec<Sample>) {
+        if samples.is_empty() {
+            return;
+        }
+        if origin.is_delta {
+            self.deltas.entry(origin.resource).or_default().append(&mut samples);
+        } else {
+            let replicas = self.cumulative.entry(origin.resource).or_default();
+            replicas.entry(origin.replica).or_default().append(&mut samples);
+        }
+    }
+
+    pub(super) fn into_series(mut self, aggregate: Aggregate) -> Vec<JoinedSeries<'a>> {
+        if !self.has_concurrent_resources() {
+            self.forget_resources();
+        }
+        let mut all = Vec::new();
+        for (resource, replicas) in self.cumulative {
+            let mut streams: Vec<Vec<Sample>> = replicas.into_values().collect();
+            streams.iter_mut().for_each(join);
+            let samples = if streams.len() == 1 { streams.remove(0) } else { origins::merge(&streams) };
+            all.push(JoinedSeries { resource, is_of_deltas: false, samples });
+        }
+        if !self.deltas.is_empty() {
+            self.deltas.values_mut().for_each(join_deltas);
+            let samples = deltas::running_total(self.deltas.into_values().flatten().collect(), aggregate);
+            all.push(JoinedSeries { resource: if all.is_empty() { "" } else { DELTAS }, is_of_deltas: true, samples });
+        }
+        all
+    }
+
+    /// Samples without a resource do not count, because earlier releases store none.
+    fn has_concurrent_resources(&self) -> bool {
+        let named = self.cumulative.iter().filter(|(resource, _)| !resource.is_empty());
+        let mut lives: Vec<Life> = named.filter_map(|(_, replicas)| Life::of(replicas)).collect();
+        lives.sort_by_key(|life| life.first);
+        !lives.is_sorted_by(|earlier, later| later.follows(earlier))
+    }
+
+    fn forget_resources(&mut self) {
+        for (replica, mut samples) in std::mem::take(&mut self.cumulative).into_values().flatten() {
+            self.cumulative.entry("").or_default().entry(replica).or_default().append(&mut samples);
+        }
+    }
+}
+
+/// When a resource has sent samples.
+struct Life {
+    start_time: i64,
+    first: i64,
+    last: i64,
+}
+
+impl Life {
+    fn of(replicas: &Replicas<'_>) -> Option<Life> {
+        let first = replicas.values().flatten().min_by_key(|sample| sample.time)?;
+        let last = replicas.values().flatten().map(|sample| sample.time).max()?;
+        Some(Life { start_time: first.start_time, first: first.time, last })
+    }
+
+    /// After a single sample, only its start time can show that the earlier resource has ended.
+    fn follows(&self, earlier: &Life) -> bool {
+        earlier.last < self.first && (self.first < self.last || (earlier.last..self.first).contains(&self.start_time))
+    }
+}

@@ -1,0 +1,145 @@
+//! PromQL on downsampled samples against the same queries on raw ones.
+
+use vigil_promql::{Bucket, Engine, Notice, Options, Query, QueryResult, Value};
+
+use super::*;
+use crate::limits::DAY_MS;
+use crate::samples::Sender;
+
+const INTERVAL_MS: i64 = 300_000;
+
+fn logs_of(samples: &Samples) -> Logs {
+    let mut logs = Logs::default();
+    logs.write(0, 0, samples);
+    logs
+}
+
+/// Adds the downsampled form of the logs to an index, as the log `log`.
+fn with_downsampled(index: SharedIndex, logs: &Logs, log: u32) -> SharedIndex {
+    let mut downsampler = Downsampler::new(INTERVAL_MS);
+    logs.bodies.iter().for_each(|(_, records)| downsampler.add(records).unwrap());
+    for (records, seq) in downsampler.take().unwrap().stages(0, 0).unwrap().iter().flatten().zip(0..) {
+        assert!(format::is_downsampled(records));
+        index.write().add(&DecodedBody::new(BlockRef { log: LogNumber(log), seq }, records, None));
+    }
+    index
+}
+
+fn downsampled(logs: &Logs) -> SharedIndex {
+    with_downsampled(SharedIndex::default(), logs, 1)
+}
+
+fn answer(index: &SharedIndex, query: &str, [start, end, step]: [i64; 3]) -> vigil_promql::Answer {
+    let storage = &reader(index).offering_hours(true);
+    let engine = Engine { storage, options: Options::default(), is_cancelled: &|| false };
+    engine.range(&Query::parse(query).unwrap(), start, end, step).unwrap()
+}
+
+fn graph(index: &SharedIndex, query: &str, steps: [i64; 3]) -> Vec<(i64, f64)> {
+    let QueryResult::Matrix(all) = answer(index, query, steps).result else { panic!("{query} gives no matrix") };
+    let point = |(time, value)| match value {
+        Value::Float(value) => (time, value),
+        Value::Histogram(_) => panic!("{query} gives a histogram"),
+    };
+    all.into_iter().flat_map(|series| series.samples).map(point).collect()
+}
+
+#[track_caller]
+fn assert_close(index: &SharedIndex, raw: &SharedIndex, query: &str, steps: [i64; 3], tolerance: f64) {
+    let [found, expected] = [index, raw].map(|index| graph(index, query, steps));
+    assert!(!expected.is_empty() && found.len() == expected.len(), "{query}: {found:?} {expected:?}");
+    for (found, expected) in found.into_iter().zip(expected) {
+        let is_close = (found.1 - expected.1).abs() <= tolerance * expected.1.abs() + 1e-9;
+        assert!(found.0 == expected.0 && is_close, "{query}: {found:?} is not {expected:?}");
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(45), cases: 30, ..ProptestConfig::default() })]
+
+    #[test]
+    fn whole_intervals_of_a_gauge_are_exact_also_beside_duplicates_and_originals(
+        values in prop::collection::vec(prop::option::weighted(0.97, -9_999..9_999), 100..400),
+        offset in 0..15_000_i64,
+    ) {
+        let values = values.into_iter().map(|value| value.map_or(STALE, |value| f64::from(value) / 100.0));
+        let logs = logs_of(&stream("m", "", (0..).map(|n| offset + n * 15_000).zip(values)));
+        let twice = with_downsampled(downsampled(&logs), &logs, 2);
+        for index in [downsampled(&logs), twice, with_downsampled(logs.index(), &logs, 1)] {
+            let over_time = ["min", "max", "sum", "avg", "count", "last"].map(|name| format!("{name}_over_time(m[10m])"));
+            for query in over_time.iter().map(String::as_str).chain(["m"]) {
+                assert_close(&index, &logs.index(), query, [0, 2 * HOUR_MS, INTERVAL_MS], 1e-12);
+            }
+        }
+    }
+
+    #[test]
+    fn a_counter_keeps_its_rate_through_resets_in_any_window(
+        name in prop::sample::select(vec!["m", "m_total"]),
+        resets in prop::collection::btree_set(0..160_i64, 0..12),
+        start in HOUR_MS / 2..HOUR_MS,
+    ) {
+        let since_reset = |n: i64| n - resets.range(..=n / 3).next_back().map_or(-500, |reset| reset * 3) + 1;
+        let logs = logs_of(&stream(name, "", (0..480).map(|n| (n * 15_000, since_reset(n) as f64 * 150.0))));
+        let index = downsampled(&logs);
+        prop_assert!(index.read().rows() < 60);
+        for range in ["1m", "5m", "17m"] {
+            let rates = graph(&index, &format!("rate({name}[{range}])"), [start, start + 29 * 61_000, 61_000]);
+            prop_assert!(rates.len() == 30 && rates.iter().all(|(_, rate)| (rate - 10.0).abs() < 1e-9), "{rates:?}");
+        }
+        prop_assert_eq!(graph(&index, name, [start, start + 29 * 61_000, 61_000]).len(), 30);
+    }
+}
+
+/// Two hours of histograms with `count(n)` observations in each of two buckets.
+fn histograms(count: impl Fn(i64) -> i64, start_time: impl Fn(i64) -> i64) -> Samples {
+    let mut samples = stream("m", "", []);
+    for n in 2..480 {
+        let count = count(n) as f64;
+        let positive = vec![Bucket { index: 1, count }, Bucket { index: 4, count }];
+        let value = Histogram { count: 2.0 * count, sum: 9.0 * count, positive, ..Histogram::default() };
+        samples.histograms.push(Point {
+            series: crate::SeriesIndex(0),
+            time: n * 15_000,
+            value,
+            start_time: start_time(n),
+        });
+    }
+    samples
+}
+
+#[test]
+fn native_histograms_keep_their_rates_and_quantiles_whether_cumulative_or_deltas() {
+    let steady = logs_of(&histograms(|n| 1_000 + n, |_| 0));
+    let restarting = logs_of(&histograms(|n| n % 111 + 1, |_| 0));
+    let senders = vec![Sender { resource: None, is_delta: true }];
+    let deltas = logs_of(&Samples { senders, ..histograms(|_| 1, |n| (n - 1) * 15_000) });
+    for index in
+        [downsampled(&restarting), deltas.index(), downsampled(&deltas), with_downsampled(deltas.index(), &deltas, 1)]
+    {
+        for query in ["histogram_count(rate(m[5m]))", "histogram_quantile(0.9, rate(m[20m]))"] {
+            assert_close(&index, &steady.index(), query, [HOUR_MS / 2, 3 * HOUR_MS / 2, 70_000], 1e-9);
+        }
+    }
+}
+
+#[test]
+fn a_long_query_reads_hours_and_a_short_one_the_raw_samples() {
+    let logs = logs_of(&stream("m", "", (0..40 * 288).map(|n| (n * INTERVAL_MS + 9, (n * n % 97) as f64))));
+    let index = logs.index();
+    merging::merge_where(&index, &|_| true);
+    let demand = vigil_promql::Demand { accepts_hours: true, ..ALL.demand };
+    assert_eq!(select(&reader(&index).offering_hours(true), &Selection { demand, ..ALL }).items.len(), 40 * 24 + 1);
+    for query in ["m", "max_over_time(m[1h])", "avg_over_time(m[1d])", "quantile_over_time(0.5, m[1d])"] {
+        assert_close(&index, &logs.index(), query, [DAY_MS, 40 * DAY_MS, DAY_MS], 1e-12);
+        assert_close(&index, &logs.index(), query, [DAY_MS + 777_000, 9 * DAY_MS, DAY_MS], 0.0);
+    }
+}
+
+#[test]
+fn a_function_that_needs_every_sample_says_that_it_estimates() {
+    let index = downsampled(&logs_of(&stream("m", "", (0..480).map(|n| (n * 15_000, (n % 7) as f64)))));
+    let notices = |query| Vec::from_iter(answer(&index, query, [HOUR_MS; 3]).annotations.iter().map(|it| it.notice));
+    assert_eq!(notices("changes(m[30m])"), [Notice::Downsampled]);
+    assert_eq!(notices("max_over_time(m[30m])"), []);
+}

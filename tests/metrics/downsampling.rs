@@ -1,0 +1,228 @@
+//! Tests that downsampling replaces old samples on all members, and keeps graphs, holds and erasures right.
+
+use std::time::{Duration, Instant};
+
+use serde_json::json;
+use vigil_tests::remote_write::Series;
+use vigil_tests::{Cluster, Release, Site, TestClock, dir_size, files_with, test_each_release};
+
+use crate::erasure::{WHO, erase, selector, wait_for_state};
+
+const MINUTE_MS: i64 = 60_000;
+const HOUR_MS: i64 = 60 * MINUTE_MS;
+const DAY_MS: i64 = 24 * HOUR_MS;
+const AFTER_AN_HOUR: &str = "retention: {grace: 0s, metrics: {downsample: {after: 1h}}}\n";
+
+fn now(clock: &TestClock) -> i64 {
+    clock.now().as_millis() as i64
+}
+
+fn advance(clock: &TestClock, millis: i64) {
+    clock.advance(Duration::from_millis(millis.unsigned_abs()));
+}
+
+/// Waits while hours pass.
+pub(crate) fn wait_hours(site: &Site, clock: &TestClock, what: &str, so: impl Fn(&Site) -> bool) {
+    site.wait(what, |site| {
+        if so(site) {
+            return true;
+        }
+        advance(clock, HOUR_MS / 2);
+        std::thread::sleep(Duration::from_millis(150));
+        false
+    });
+}
+
+/// An hour of one sample every 15 s, from 1 to 240.
+fn an_hour_of(user: &str, end: i64) -> Series {
+    Series::new("logins", &[("user", user)]).samples((1..=240).map(|n| (end - HOUR_MS + n * 15_000, n as f64)))
+}
+
+/// Returns how many samples a user has in that hour, counting a downsampled one once.
+fn stored(site: &Site, user: &str, end: i64) -> usize {
+    let query = format!("{}[1h]", selector(user));
+    let answer = site.client().prometheus("query", &[("query", &query), ("time", &(end / 1_000).to_string())]);
+    answer["data"]["result"][0]["values"].as_array().map_or(0, Vec::len)
+}
+
+/// One for each five minutes, and the first.
+const DOWNSAMPLED: usize = 13;
+
+#[track_caller]
+fn assert_totals(site: &Site, user: &str, end: i64) {
+    for (function, expected) in [("count", 240.0), ("sum", 28_920.0), ("avg", 120.5), ("min", 1.0), ("max", 240.0)] {
+        let query = format!("sum({function}_over_time({}[1h]))", selector(user));
+        assert_eq!(site.client().promql_at(&query, end), [format!("{{}} {expected}")], "{query}");
+    }
+}
+
+#[test]
+fn duplicates_merge_and_holds_and_erasures_apply_on_every_member() {
+    let clock = TestClock::start();
+    let sites = [("one", AFTER_AN_HOUR), ("two", AFTER_AN_HOUR), ("edge", "profile: edge\n")];
+    let cluster = Cluster::asking_members_with_clock(&clock, &sites);
+    let one = &cluster.sites[0];
+    let end = now(&clock) / HOUR_MS * HOUR_MS;
+    assert_eq!(one.post("/v1/privacy/holds", &json!({"name": "case-7", "filter": "user:=held"}).to_string()).0, 200);
+    one.client().remote_write(&[an_hour_of("held", end)]);
+    advance(&clock, HOUR_MS);
+    for site in &cluster.sites[..2] {
+        site.client().remote_write(&[an_hour_of("ann", end), an_hour_of(WHO, end)]);
+    }
+    for site in &cluster.sites {
+        wait_hours(site, &clock, "the raw samples are gone", |site| stored(site, "ann", end) == DOWNSAMPLED);
+    }
+    for site in &cluster.sites {
+        site.wait("it reaches the held samples", |site| stored(site, "held", end) == 240);
+        ["ann", "held"].iter().for_each(|user| assert_totals(site, user, end));
+    }
+
+    assert_eq!(one.delete("/v1/privacy/holds/case-7").0, 200);
+    wait_hours(one, &clock, "the held samples are gone", |site| stored(site, "held", end) == DOWNSAMPLED);
+    assert!(!files_with(&one.dir, WHO).is_empty(), "else this test could not fail");
+    let started = erase(one, json!({"series": selector(WHO), "no_late": true}));
+    wait_for_state(one, &started, "done");
+    for site in &cluster.sites[..2] {
+        assert_eq!(stored(site, WHO, end), 0);
+        assert_eq!(files_with(&site.dir, WHO), Vec::<std::path::PathBuf>::new());
+        ["ann", "held"].iter().for_each(|user| assert_totals(site, user, end));
+    }
+}
+
+#[test]
+fn raw_samples_in_cold_storage_are_downsampled_too() {
+    let place = tempfile::tempdir().expect("a directory");
+    let clock = TestClock::start();
+    let archive =
+        format!("archive: {{to: 'file://{}', after: 1s, keep_local: 1s, query: always}}\n", place.path().display());
+    let mut cluster = Cluster::with_clock(&clock, &[("site", &archive)]);
+    let site = &mut cluster.sites[0];
+    let end = now(&clock) / HOUR_MS * HOUR_MS;
+    site.client().remote_write(&[an_hour_of("ann", end)]);
+    let has_none_on_disk = |site: &Site| {
+        let status = site.client().get("/v1/privacy/retention", &[]).expect("reachable").json();
+        status["classes"].as_array().expect("classes").iter().any(|it| it["class"] == "metrics" && it["records"] == 0)
+    };
+    wait_hours(site, &clock, "they leave the disk", has_none_on_disk);
+    assert_eq!(stored(site, "ann", end), 240);
+
+    site.restart_with_settings(&format!("{archive}{AFTER_AN_HOUR}"));
+    wait_hours(site, &clock, "they are replaced", |site| {
+        stored(site, "ann", end) == DOWNSAMPLED && has_none_on_disk(site)
+    });
+    assert_totals(site, "ann", end);
+}
+
+test_each_release!(downsampling_waits_for_a_member_of_an_earlier_release);
+fn downsampling_waits_for_a_member_of_an_earlier_release(release: Release) {
+    let mut cluster = Cluster::with_settings(&[("new", AFTER_AN_HOUR)]);
+    cluster.join_released(release);
+    cluster.sites[0].client().remote_write(&[an_hour_of("ann", crate::NOON)]);
+    cluster.wait_in_step();
+    let status = cluster.sites[0].client().get("/v1/status", &[]).expect("reachable").json();
+    assert!(status["warnings"].to_string().contains("does not downsample its metrics"), "{status}");
+    let old = &cluster.sites[1];
+    let has_promql = old.client().get("/api/v1/labels", &[]).expect("reachable").text.contains("__name__");
+    if has_promql {
+        assert_totals(old, "ann", crate::NOON);
+    }
+}
+
+/// A service with a daily rhythm, spikes, and a restart every eleven days.
+#[derive(Default)]
+struct Service {
+    /// The requests so far that took up to each of the `BOUNDS`.
+    buckets: [f64; 3],
+}
+
+const BOUNDS: [&str; 3] = ["0.1", "1", "+Inf"];
+
+impl Service {
+    fn samples(&mut self, from: i64, until: i64) -> Vec<Series> {
+        let mut load = Vec::new();
+        let mut buckets = [const { Vec::new() }; 3];
+        for minute in from / MINUTE_MS..until / MINUTE_MS {
+            let noise = minute.wrapping_mul(0x2545_f491_4f6c_dd1d).cast_unsigned() >> 54;
+            let rhythm = 2.0 + (minute as f64 / 1_440.0 * std::f64::consts::TAU).sin();
+            let time = minute * MINUTE_MS + 7_000;
+            load.push((time, (rhythm * 1_000.0).round() + if noise == 0 { 9_000.0 } else { noise as f64 }));
+            if minute % (11 * 1_440 + 3) == 0 {
+                self.buckets = [0.0; 3];
+            }
+            for ((total, samples), share) in self.buckets.iter_mut().zip(&mut buckets).zip([0.3 * rhythm, 0.98, 1.0]) {
+                *total += ((rhythm * 1_000.0 + noise as f64) * share).round();
+                samples.push((time, *total));
+            }
+        }
+        let bucket = |(bound, samples)| Series::new("wait_bucket", &[("le", bound)]).samples(samples);
+        BOUNDS.into_iter().zip(buckets).map(bucket).chain([Series::new("load", &[]).samples(load)]).collect()
+    }
+}
+
+fn graph(site: &Site, query: &str, start: i64, end: i64) -> Vec<f64> {
+    let [start, end] = [start, end].map(|time| (time / 1_000).to_string());
+    let parameters = [("query", query), ("start", &start), ("end", &end), ("step", "1d")];
+    let is_complete = |answer: &serde_json::Value| answer["warnings"].is_null();
+    let answer = site.wait_for(
+        "the answer is complete",
+        |site| site.client().prometheus("query_range", &parameters),
+        is_complete,
+    );
+    let points = answer["data"]["result"][0]["values"].as_array().expect("points");
+    points.iter().map(|point| point[1].as_str().and_then(|text| text.parse().ok()).expect("a number")).collect()
+}
+
+fn indexed_samples(site: &Site) -> i64 {
+    let status = site.client().get("/v1/status", &[]).expect("reachable").json();
+    status["series"]["indexed_samples"].as_i64().unwrap_or(0)
+}
+
+#[test]
+#[expect(clippy::print_stderr, reason = "the manual gives these figures")]
+fn a_year_keeps_a_month_of_raw_samples_and_its_graphs_within_one_percent() {
+    const RULES: &str = "retention: {grace: 0s, audit: {age: 30d}, findings: {age: 30d}, \
+        metrics: {age: 2y, downsample: {after: 30d}}}\n";
+    const STEP_DAYS: i64 = 5;
+    let clock = TestClock::start();
+    // The second member confirms the jumps of the clock.
+    let mut cluster = Cluster::with_clock(&clock, &[("site", RULES), ("replica", RULES)]);
+    let reference = Cluster::start(1);
+    let start = now(&clock) / DAY_MS * DAY_MS;
+    let mut service = Service::default();
+    for day in (STEP_DAYS..=365).step_by(STEP_DAYS as usize) {
+        advance(&clock, STEP_DAYS * DAY_MS);
+        let samples = service.samples(start + (day - STEP_DAYS) * DAY_MS, start + day * DAY_MS);
+        [&cluster.sites[0], &reference.sites[0]].iter().for_each(|site| site.client().remote_write(&samples));
+        cluster.sites[1].client().remote_write(&[Series::new("up", &[]).sample(now(&clock), 1.0)]);
+        cluster.wait_same_headers();
+        if day % 120 != 5 || day < 120 {
+            continue;
+        }
+        let expected = 4 * (40 * 1_440 + (day - 40) * 300);
+        let site = &mut cluster.sites[0];
+        wait_hours(site, &clock, "only the last month is raw", |site| indexed_samples(site) < expected);
+        site.stop();
+        let begun = Instant::now();
+        site.start();
+        eprintln!("day {day}: starts in {:?}, {} bytes", begun.elapsed(), dir_size(&site.dir));
+    }
+
+    let queries = [
+        "load",
+        "min_over_time(load[1d])",
+        "max_over_time(load[1d])",
+        "avg_over_time(load[30m])",
+        "count_over_time(load[1d])",
+        "sum(rate(wait_bucket[1d]))",
+        "sum(increase(wait_bucket[90m]))",
+        "histogram_quantile(0.9, rate(wait_bucket[1d]))",
+    ];
+    for (query, site) in queries.into_iter().flat_map(|query| cluster.sites.iter().map(move |site| (query, site))) {
+        let [found, raw] =
+            [site, &reference.sites[0]].map(|site| graph(site, query, start + DAY_MS, start + 364 * DAY_MS));
+        assert_eq!((found.len(), raw.len()), (364, 364), "{query}");
+        let error = found.iter().zip(raw).map(|(found, raw)| (found / raw - 1.0).abs()).fold(0.0, f64::max);
+        eprintln!("{query}: {:.3} %", error * 100.0);
+        assert!(error < 0.01, "{query} differs by {error}");
+    }
+}
