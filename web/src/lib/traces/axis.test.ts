@@ -32,3 +32,8 @@ test('all rates of a page have the unit of the highest', () => {
 test('all time has totals instead of rates', () => {
   expect(rateFormat(1200, 1.8e9)(1200)).toBe('1.2k total');
 });
+
+test('the ticks of durations span the whole axis', () => {
+  const { ticks, share } = durationAxis([3.9e9, 4e9]);
+  expect(ticks.map(share)).toEqual([0, 1]);
+});

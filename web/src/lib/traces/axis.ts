@@ -17,7 +17,7 @@ export function durationAxis(durations: number[]): { ticks: number[]; share: (na
   const finer = [between(10, [1, 2, 5]), between(10, [1, 3]), between(10, [1])];
   const ticks = finer.find(({ length }) => length <= DURATION_TICKS_MAX) ?? between(1000, [1]);
   const height = Math.log(ticks[ticks.length - 1] / ticks[0]);
-  return { ticks, share: (nanos) => Math.log(Math.max(nanos, low) / ticks[0]) / height };
+  return { ticks, share: (nanos) => Math.log(Math.max(nanos, ticks[0]) / ticks[0]) / height };
 }
 
 /** A part of a trace, in nanoseconds since its start. */
