@@ -10,13 +10,12 @@ from typing import Any
 import pytest
 
 from api_server import NAMESPACE, RELAY_PORT, ApiServer, Relay
-from harness import Node, Processes, eventually, start_node
+from harness import TOOLS, VIGIL, Node, Processes, eventually, run, start_node
 
 SANDBOX = ["bwrap", "--die-with-parent", "--dev-bind", "/", "/"]
-# Prometheus 3 has these labels, but Debian's version lacks them for some roles.
-NEWER_LABELS = re.compile(
-    "__meta_kubernetes_(node_condition_|endpointslice_(label|annotation|endpoint_node_name|endpoint_zone))"
-)
+META = "__meta_kubernetes_"
+# Prometheus 3 has these labels, but the version that the tests compare with does not.
+NEWER_LABELS = re.compile(META + "(node_condition_|pod_container_(id|image)|service_(port_number|loadbalancer_ip))")
 
 
 @pytest.fixture(scope="module")
@@ -24,6 +23,7 @@ def api(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ApiServer]:
     with Processes(tmp_path_factory.mktemp("kubernetes")) as processes:
         server = ApiServer(processes)
         server.allow_watching("pods", "nodes", "services", "endpointslices")
+        create_shop(server)
         yield server
 
 
@@ -35,9 +35,9 @@ def start_scraper(processes: Processes, jobs: dict[str, dict[str, Any]], inside:
     return start_node(processes, "node", 7770, inside=inside)
 
 
-def start_prometheus(processes: Processes, inside: Sequence[str | Path] = ()) -> Node:
+def start_prometheus(processes: Processes, *command: str | Path) -> Node:
     flags = ["--config.file=prometheus.yml", "--storage.tsdb.path=samples", "--web.listen-address=127.0.0.1:7775"]
-    processes.start("prometheus", *inside, "prometheus", *flags)
+    processes.start("prometheus", *command, *flags)
     return Node("http://127.0.0.1:7775")
 
 
@@ -52,11 +52,7 @@ def discovered(server: Node) -> list[dict[str, str]]:
 def assert_same_targets(node: Node, prometheus: Node, count: int) -> None:
     for server in (prometheus, node):
         eventually(f"{server.url} has {count} targets", lambda server=server: len(discovered(server)) == count)
-    for own, theirs in zip(discovered(node), discovered(prometheus), strict=True):
-        if own["job"] == "endpointslice":
-            for labels in (own, theirs):
-                labels.pop("__meta_kubernetes_pod_container_init", None)
-        assert own == theirs
+    assert discovered(node) == discovered(prometheus)
 
 
 def wait_for_warning(node: Node, text: str) -> None:
@@ -106,18 +102,38 @@ def create_shop(api: ApiServer) -> None:
     api.create(slices, "empty", of_service, addressType="IPv4")
 
 
-def test_each_role_has_the_targets_and_labels_of_prometheus(api: ApiServer, processes: Processes) -> None:
-    create_shop(api)
-    access = {
+def shop_job(api: ApiServer, role: str, **keys: object) -> dict[str, Any]:
+    source = {
         "api_server": api.admin.url,
-        "authorization": {"credentials": api.issue_token("comparison")},
+        "authorization": {"credentials": api.issue_token(role)},
         "tls_config": {"ca_file": str(api.certificate)},
+        "role": role,
+        "selectors": [{"role": role, "label": "app=shop"}],
     }
-    jobs = {}
-    for role in ("pod", "node", "service", "endpointslice"):
-        source = {"role": role, "selectors": [{"role": role, "label": "app=shop"}], "attach_metadata": {"node": True}}
-        jobs[role] = {"kubernetes_sd_configs": [access | source]}
-    assert_same_targets(start_scraper(processes, jobs), start_prometheus(processes), 10)
+    return {"kubernetes_sd_configs": [source | keys]}
+
+
+def test_pods_nodes_and_services_have_the_labels_of_prometheus(api: ApiServer, processes: Processes) -> None:
+    node = start_scraper(processes, {role: shop_job(api, role) for role in ("pod", "node", "service")})
+    assert_same_targets(node, start_prometheus(processes, TOOLS / "reference/bin/prometheus"), 7)
+
+
+def test_endpoints_have_the_labels_of_their_service_pod_and_node(api: ApiServer, processes: Processes) -> None:
+    """The Prometheus of the other test knows only a version of endpoint slices that the server no longer has."""
+    node = start_scraper(processes, {"slices": shop_job(api, "endpointslice", attach_metadata={"node": True})})
+    targets = eventually("there are targets", lambda: discovered(node))
+    assert [target["__address__"] for target in targets] == ["192.0.2.10:80", "192.0.2.10:81", "192.0.2.11:80"]
+    for label, values in {
+        "service_name": ["tills", "tills", "tills"],
+        "pod_name": ["till", "till", None],
+        "pod_container_port_protocol": ["TCP", "UDP", None],
+        "node_label_app": ["shop", None, None],
+        "endpointslice_port_name": ["web", None, "web"],
+        "endpointslice_endpoint_hostname": [None, None, "outside"],
+        "endpointslice_endpoint_conditions_ready": ["true", None, None],
+        "endpointslice_endpoint_conditions_serving": [None, None, "false"],
+    }.items():
+        assert [target.get(META + label) for target in targets] == values, label
 
 
 def test_a_pod_follows_changes_through_an_expired_watch_and_a_new_token(api: ApiServer, processes: Processes) -> None:
@@ -145,6 +161,7 @@ def test_a_pod_follows_changes_through_an_expired_watch_and_a_new_token(api: Api
     with Relay() as relay:
         create_pod(api, "listed", "job")
         node = start_scraper(processes, {"pods": {"kubernetes_sd_configs": [source]}}, in_pod)
+        run(VIGIL, "log-level", "info", "--url", node.url)
         wait_for_pods("listed")
         replace_pod("listed", "watched")
         wait_for_pods("watched")
@@ -183,7 +200,7 @@ def test_dns_yields_the_targets_of_prometheus_and_they_outlast_the_server(proces
         source = {"names": [name, "missing.test"], "type": record, "port": 80, "refresh_interval": "1s"}
         jobs[record] = {"dns_sd_configs": [source]}
     node = start_scraper(processes, jobs, inside)
-    assert_same_targets(node, start_prometheus(processes, inside), 43)
+    assert_same_targets(node, start_prometheus(processes, *inside, "prometheus"), 43)
 
     name_server.kill()
     wait_for_warning(node, "its previous targets are still scraped")

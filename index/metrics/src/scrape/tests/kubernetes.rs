@@ -1,4 +1,4 @@
-//! Tests of the targets that Kubernetes objects yield. `deploy/tests` compares all labels with those of Prometheus.
+//! Tests of the targets that Kubernetes objects yield. `deploy/tests` finds them in a real API server.
 
 use serde_json::{Value, json};
 
