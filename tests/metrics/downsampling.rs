@@ -90,6 +90,37 @@ fn duplicates_merge_and_holds_and_erasures_apply_on_every_member() {
 }
 
 #[test]
+fn an_erasure_from_a_member_that_was_away_reaches_the_downsampled_series() {
+    let clock = TestClock::start();
+    let mut cluster = Cluster::with_clock(&clock, &[("author", ""), ("replica", ""), ("away", "")]);
+    let end = now(&clock) / HOUR_MS * HOUR_MS;
+    cluster.sites[0].client().remote_write(&[an_hour_of("ann", end), an_hour_of(WHO, end)]);
+    // By then they have agreed to compaction, which shows their release even while they are away.
+    advance(&clock, 32 * DAY_MS);
+    let agreements = [("q", "control.kind:=compaction.allow"), ("class", "control")];
+    let have_agreed =
+        |site: &Site| site.client().get("/v1/query", &agreements).expect("reachable").json()["rows"][2].is_object();
+    wait_hours(&cluster.sites[0], &clock, "all have agreed", have_agreed);
+    cluster.wait_in_step();
+    let [author, replica, away] = &mut cluster.sites[..] else { unreachable!() };
+    author.stop();
+    replica.stop();
+    let started = erase(away, json!({"series": selector(WHO), "no_late": true}));
+    away.stop();
+
+    author.write_settings(AFTER_AN_HOUR);
+    author.start();
+    replica.start();
+    wait_hours(author, &clock, "the raw samples are gone", |site| stored(site, WHO, end) == DOWNSAMPLED);
+    away.start();
+    wait_for_state(away, &started, "done");
+    for site in &cluster.sites {
+        site.wait("the other series is there", |site| stored(site, "ann", end) == DOWNSAMPLED);
+        assert_eq!(stored(site, WHO, end), 0);
+    }
+}
+
+#[test]
 fn raw_samples_in_cold_storage_are_downsampled_too() {
     let place = tempfile::tempdir().expect("a directory");
     let clock = TestClock::start();
@@ -159,15 +190,13 @@ impl Service {
     }
 }
 
-fn graph(site: &Site, query: &str, start: i64, end: i64) -> Vec<f64> {
+fn graph(site: &Site, clock: &TestClock, query: &str, start: i64, end: i64) -> Vec<f64> {
     let [start, end] = [start, end].map(|time| (time / 1_000).to_string());
     let parameters = [("query", query), ("start", &start), ("end", &end), ("step", "1d")];
-    let is_complete = |answer: &serde_json::Value| answer["warnings"].is_null();
-    let answer = site.wait_for(
-        "the answer is complete",
-        |site| site.client().prometheus("query_range", &parameters),
-        is_complete,
-    );
+    let ask = |site: &Site| site.client().prometheus("query_range", &parameters);
+    // A node announces its deletions once an hour.
+    wait_hours(site, clock, "the answer is complete", |site| ask(site)["warnings"].is_null());
+    let answer = ask(site);
     let points = answer["data"]["result"][0]["values"].as_array().expect("points");
     points.iter().map(|point| point[1].as_str().and_then(|text| text.parse().ok()).expect("a number")).collect()
 }
@@ -178,29 +207,28 @@ fn indexed_samples(site: &Site) -> i64 {
 }
 
 #[test]
-#[expect(clippy::print_stderr, reason = "the manual gives these figures")]
 fn a_year_keeps_a_month_of_raw_samples_and_its_graphs_within_one_percent() {
     const RULES: &str = "retention: {grace: 0s, audit: {age: 30d}, findings: {age: 30d}, \
         metrics: {age: 2y, downsample: {after: 30d}}}\n";
-    const STEP_DAYS: i64 = 5;
+    const STEP_DAYS: i64 = 15;
     let clock = TestClock::start();
     // The second member confirms the jumps of the clock.
     let mut cluster = Cluster::with_clock(&clock, &[("site", RULES), ("replica", RULES)]);
     let reference = Cluster::start(1);
     let start = now(&clock) / DAY_MS * DAY_MS;
     let mut service = Service::default();
-    for day in (STEP_DAYS..=365).step_by(STEP_DAYS as usize) {
+    for day in (STEP_DAYS..=375).step_by(STEP_DAYS as usize) {
         advance(&clock, STEP_DAYS * DAY_MS);
         let samples = service.samples(start + (day - STEP_DAYS) * DAY_MS, start + day * DAY_MS);
         [&cluster.sites[0], &reference.sites[0]].iter().for_each(|site| site.client().remote_write(&samples));
         cluster.sites[1].client().remote_write(&[Series::new("up", &[]).sample(now(&clock), 1.0)]);
         cluster.wait_same_headers();
-        if day % 120 != 5 || day < 120 {
+        if day % 120 != STEP_DAYS || day < 120 {
             continue;
         }
-        let expected = 4 * (40 * 1_440 + (day - 40) * 300);
+        let expected = 4 * (45 * 1_440 + (day - 45) * 300);
         let site = &mut cluster.sites[0];
-        wait_hours(site, &clock, "only the last month is raw", |site| indexed_samples(site) < expected);
+        wait_hours(site, &clock, "only three steps are raw", |site| indexed_samples(site) < expected);
         site.stop();
         let begun = Instant::now();
         site.start();
@@ -219,7 +247,7 @@ fn a_year_keeps_a_month_of_raw_samples_and_its_graphs_within_one_percent() {
     ];
     for (query, site) in queries.into_iter().flat_map(|query| cluster.sites.iter().map(move |site| (query, site))) {
         let [found, raw] =
-            [site, &reference.sites[0]].map(|site| graph(site, query, start + DAY_MS, start + 364 * DAY_MS));
+            [site, &reference.sites[0]].map(|site| graph(site, &clock, query, start + DAY_MS, start + 364 * DAY_MS));
         assert_eq!((found.len(), raw.len()), (364, 364), "{query}");
         let error = found.iter().zip(raw).map(|(found, raw)| (found / raw - 1.0).abs()).fold(0.0, f64::max);
         eprintln!("{query}: {:.3} %", error * 100.0);

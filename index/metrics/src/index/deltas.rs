@@ -7,18 +7,24 @@ use vigil_promql::{Aggregate, Histogram, Selection};
 
 use super::join::{Sample, SampleValue};
 use crate::format::chunk::Rollup;
-use crate::limits::DAY_MS;
+use crate::limits::{DAY_MS, HOUR_MS};
 
 /// How far the engine may move a window back, to the end of the last delta.
 const WINDOW_SHIFT_MS_MAX: i64 = 300_000;
 
 /// Returns the selection that has all deltas which the totals of this one need.
 pub(super) fn needed<'a>(selection: &Selection<'a>) -> Selection<'a> {
-    let earlier = match selection.demand.aggregate {
-        Aggregate::Change => WINDOW_SHIFT_MS_MAX,
-        _ => selection.start.saturating_sub(1).rem_euclid(DAY_MS),
-    };
-    Selection { start: selection.start.saturating_sub(earlier), ..*selection }
+    let Selection { start, end, .. } = *selection;
+    if selection.demand.aggregate == Aggregate::Change {
+        // A delta has the time of its end, and may have begun within the selection.
+        return Selection {
+            start: start.saturating_sub(WINDOW_SHIFT_MS_MAX),
+            end: end.saturating_add(HOUR_MS),
+            ..*selection
+        };
+    }
+    let since_midnight = start.saturating_sub(1).rem_euclid(DAY_MS);
+    Selection { start: start.saturating_sub(since_midnight), ..*selection }
 }
 
 pub(super) fn running_total(mut deltas: Vec<Sample>, aggregate: Aggregate) -> Vec<Sample> {

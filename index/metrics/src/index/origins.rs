@@ -62,7 +62,14 @@ pub(super) fn merge(origins: &[Vec<Sample>]) -> Vec<Sample> {
 }
 
 fn hour(sample: &Sample) -> i64 {
-    sample.time.div_euclid(HOUR_MS)
+    if sample.rollup.is_some() { sample.interval_number(HOUR_MS) } else { sample.time.div_euclid(HOUR_MS) }
+}
+
+/// Estimates the time of the first raw sample that a sample stands for.
+fn first_time(sample: &Sample, interval: i64) -> i64 {
+    let Some(rollup) = &sample.rollup else { return sample.time };
+    let by_count = sample.time - i64::from(rollup.count.saturating_sub(1)) * interval;
+    by_count.max(sample.interval_number(rollup.interval) * rollup.interval)
 }
 
 /// Returns the streams of an hour without stale markers, the longest first.
@@ -73,12 +80,16 @@ fn rank<'a>(streams: &[(usize, &'a [Sample])]) -> Vec<Vec<Choice<'a>>> {
         ranked.push(live.map(|sample| Choice { origin: *origin, sample }).collect());
     }
     // The sort is stable, so the lower origin wins a tie.
-    ranked.sort_by_key(|stream| Reverse(stream.len()));
+    ranked.sort_by_cached_key(|stream| {
+        Reverse(stream.iter().map(|choice| u64::from(choice.sample.count())).sum::<u64>())
+    });
     ranked
 }
 
 fn median_step(stream: &[Choice<'_>]) -> Option<i64> {
-    let mut steps: Vec<i64> = stream.windows(2).map(|pair| pair[1].sample.time - pair[0].sample.time).collect();
+    let raw_step =
+        |pair: &[Choice<'_>]| (pair[1].sample.time - pair[0].sample.time) / i64::from(pair[1].sample.count().max(1));
+    let mut steps: Vec<i64> = stream.windows(2).map(raw_step).collect();
     let middle = steps.len().checked_sub(1)? / 2;
     Some(INTERVAL_MAX_MS.min(*steps.select_nth_unstable(middle).1))
 }
@@ -88,9 +99,9 @@ fn fill_gaps<'a>(ranked: &[Vec<Choice<'a>>], interval: i64) -> Vec<Choice<'a>> {
     let mut taken: Vec<Choice<'a>> = Vec::new();
     for stream in ranked {
         let is_in_gap = |choice: &&Choice<'a>| {
-            let time = choice.sample.time;
+            let time = choice.sample.time.midpoint(first_time(choice.sample, interval));
             let nearest = taken.partition_point(|other| other.sample.time <= time - interval);
-            taken.get(nearest).is_none_or(|other| other.sample.time >= time + interval)
+            taken.get(nearest).is_none_or(|other| first_time(other.sample, interval) >= time + interval)
         };
         let fillers: Vec<Choice<'a>> = stream.iter().filter(is_in_gap).copied().collect();
         taken.extend(fillers);
@@ -102,7 +113,8 @@ fn fill_gaps<'a>(ranked: &[Vec<Choice<'a>>], interval: i64) -> Vec<Choice<'a>> {
 /// Whether a sample of another origin follows too closely, or is an earlier state of a counter.
 fn is_bad_seam(chosen: &[Choice<'_>], next: Choice<'_>, interval: i64) -> bool {
     let Some(last) = chosen.last().filter(|last| last.origin != next.origin) else { return false };
-    next.sample.time - last.sample.time < interval || is_skew(chosen, last.sample, next.sample)
+    let is_too_close = next.sample.count() == 1 && next.sample.time - last.sample.time < interval;
+    is_too_close || is_skew(chosen, last.sample, next.sample)
 }
 
 /// Whether a fall leads to where a growing counter has just been. That is skew between two clocks, and not a reset.

@@ -15,6 +15,8 @@ use crate::origin::Origin;
 const COUNTER_SUFFIXES: [&[u8]; 4] = [b"_total", b"_count", b"_sum", b"_bucket"];
 /// A series of any name may be a counter if it has at least this many samples for each fall but the first.
 const SAMPLES_PER_RESET_MIN: u64 = 20;
+/// The clocks of SDKs leave a moment between two deltas.
+const DELTA_SEAM_MS_MAX: u64 = 100;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -117,12 +119,17 @@ fn starts_anew(previous: &Sample, sample: &Sample, may_be_counter: bool) -> bool
     }
 }
 
-/// The deltas of an interval become one.
-fn add_deltas(samples: Vec<Sample>, interval: i64) -> Vec<Sample> {
+/// The adjoining deltas of an interval become one. The first and last of a run stay alone: a sender that changes to
+/// another node may repeat them there.
+fn add_deltas(mut samples: Vec<Sample>, interval: i64) -> Vec<Sample> {
     let fits = |sum: &SampleValue| !matches!(sum, SampleValue::Histogram(bytes) if bytes.len() > ROW_BYTES_MAX);
     let mut sums: Vec<Sample> = Vec::new();
-    for delta in samples.into_iter().filter(|sample| !sample.float().is_some_and(f64::is_nan)) {
-        if let Some(last) = sums.last_mut()
+    samples.retain(|sample| !sample.float().is_some_and(f64::is_nan));
+    let adjoins_next: Vec<bool> = samples.windows(2).map(|pair| adjoin(&pair[0], &pair[1])).collect();
+    for (position, delta) in samples.into_iter().enumerate() {
+        let is_within_run = position >= 2 && adjoins_next.get(position - 2..=position) == Some(&[true; 3]);
+        if is_within_run
+            && let Some(last) = sums.last_mut()
             && last.interval_number(interval) == delta.interval_number(interval)
             && let Some(value) = last.value.plus(&delta.value).filter(fits)
         {
@@ -133,6 +140,10 @@ fn add_deltas(samples: Vec<Sample>, interval: i64) -> Vec<Sample> {
     }
     sums.iter_mut().for_each(keep_only_count);
     sums
+}
+
+fn adjoin(earlier: &Sample, later: &Sample) -> bool {
+    later.start_time == 0 || later.start_time.abs_diff(earlier.time) <= DELTA_SEAM_MS_MAX
 }
 
 /// A sum of short decimals is a short decimal again, which takes a fraction of the bytes.

@@ -34,7 +34,7 @@ impl Storage for IndexReader {
             if reader.read_plain(references, sources)? {
                 return Ok(visit(reader.buffers.run(&labels)));
             }
-            let all = reader.read_joined(references, sources)?;
+            let all = reader.read_joined(Streams::new(key), references, sources)?;
             Ok(all.into_iter().try_for_each(|JoinedSeries { resource, is_of_deltas, samples }| {
                 let labels = with_resource(&labels, resource);
                 reader.buffers.fill(samples, selection.demand.aggregate);
@@ -59,7 +59,7 @@ fn with_resource<'a>(labels: &[Label<'a>], resource: &'a str) -> Vec<Label<'a>> 
 }
 
 struct RunReader<'a> {
-    /// Its times begin earlier than the selected ones if there are deltas.
+    /// Its times are wider than the selected ones if there are deltas.
     search: Search<'a>,
     selection: &'a Selection<'a>,
     selected_times: TimeSpan,
@@ -88,13 +88,13 @@ impl RunReader<'_> {
 
     fn read_joined<'s>(
         &mut self,
+        mut streams: Streams<'s>,
         references: &[Reference],
         sources: &'s Sources,
     ) -> Result<Vec<JoinedSeries<'s>>, StorageError> {
         let has_one_origin = by_origin(references).count() == 1;
         let buffer = &mut self.buffers.floats;
         buffer.reduced_to = None;
-        let mut streams = Streams::default();
         for of_origin in by_origin(references) {
             let origin = sources.origin(of_origin[0]);
             let times = match (origin.is_delta, has_one_origin) {

@@ -9,6 +9,7 @@ use vigil_promql::Aggregate;
 
 use super::join::{Sample, join, join_deltas};
 use super::{deltas, origins};
+use crate::SeriesKey;
 use crate::origin::Origin;
 
 /// Tells apart the series that were sent with the same labels.
@@ -22,6 +23,8 @@ type Replicas<'a> = BTreeMap<&'a str, Vec<Sample>>;
 /// The samples with the same labels, by resource.
 #[derive(Default)]
 pub(super) struct Streams<'a> {
+    /// Whether the labels name the sender, so that a new resource is presumably the same one.
+    has_instance: bool,
     cumulative: BTreeMap<&'a str, Replicas<'a>>,
     deltas: BTreeMap<&'a str, Vec<Sample>>,
 }
@@ -35,6 +38,10 @@ pub(super) struct JoinedSeries<'a> {
 }
 
 impl<'a> Streams<'a> {
+    pub(super) fn new(key: SeriesKey<'_>) -> Streams<'a> {
+        Streams { has_instance: !key.value("instance").is_empty(), ..Streams::default() }
+    }
+
     pub(super) fn add(&mut self, origin: Origin<'a>, mut samples: Vec<Sample>) {
         if samples.is_empty() {
             return;
@@ -71,7 +78,9 @@ impl<'a> Streams<'a> {
         let named = self.cumulative.iter().filter(|(resource, _)| !resource.is_empty());
         let mut lives: Vec<Life> = named.filter_map(|(_, replicas)| Life::of(replicas)).collect();
         lives.sort_by_key(|life| life.first);
-        !lives.is_sorted_by(|earlier, later| later.follows(earlier))
+        !lives.is_sorted_by(|earlier, later| {
+            earlier.last < later.first && (self.has_instance || later.has_replaced(earlier))
+        })
     }
 
     fn forget_resources(&mut self) {
@@ -96,7 +105,7 @@ impl Life {
     }
 
     /// After a single sample, only its start time can show that the earlier resource has ended.
-    fn follows(&self, earlier: &Life) -> bool {
-        earlier.last < self.first && (self.first < self.last || (earlier.last..self.first).contains(&self.start_time))
+    fn has_replaced(&self, earlier: &Life) -> bool {
+        self.first < self.last || (earlier.last..self.first).contains(&self.start_time)
     }
 }

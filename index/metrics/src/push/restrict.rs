@@ -79,7 +79,8 @@ impl Gate<'_> {
         if self.new_indexes[series.0].is_none() {
             self.names.extend(self.labels.iter().find(|(name, _)| *name == METRIC_NAME).map(|(_, value)| *value));
             self.new_indexes[series.0] = self.accepted.samples.add_series(&mut self.labels).ok();
-            self.accepted.samples.senders.extend(self.given.senders.get(series.0));
+            let sender = self.given.senders.get(series.0).copied().unwrap_or_default();
+            self.accepted.samples.senders.extend(self.new_indexes[series.0].map(|_| sender));
         }
         self.new_indexes[series.0]
     }

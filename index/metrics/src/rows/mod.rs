@@ -21,6 +21,8 @@ use crate::row::VALUE_FIELD;
 const ORIGIN_FIELD: &str = "_origin";
 const COUNT_FIELD: &str = "_count";
 const SUM_FIELD: &str = "_sum";
+/// Marks a row that stands for the samples of an interval.
+const DOWNSAMPLED_FIELD: &str = "_downsampled";
 
 /// The offset in a sample's id counts its batch from 1 in units of this, and adds its position in the batch. It thus
 /// never names a record, and stays the same when other records are erased.
@@ -101,6 +103,7 @@ impl WantedSeries {
         let record_times = record_times(times);
         let mut fields = RecordBuilder::new();
         let mut bytes = Vec::new();
+        let is_downsampled = format::is_downsampled(records);
         let mut unreadable = 0;
         for (batch_number, record) in (1..).zip(records.iter()) {
             let Some(record) = record else { continue };
@@ -120,6 +123,9 @@ impl WantedSeries {
                 let time = Timestamp::from_millis(sample.row.time);
                 if !times.contains(time) || !put_fields(&sample, &mut fields) {
                     continue;
+                }
+                if is_downsampled {
+                    fields.push(DOWNSAMPLED_FIELD, Value::Bool(true));
                 }
                 bytes.clear();
                 let row = fields.finish(time, false, &mut bytes).ok().and_then(|()| Record::view(&bytes));

@@ -70,12 +70,17 @@ impl Storage for Overlay<'_> {
         let warnings = match self.stored {
             None => Vec::new(),
             Some(stored) if selected.is_empty() => return stored.select(selection, visit),
-            // A timeline cannot hold the sums of downsampled samples.
             Some(stored) => {
+                // A timeline holds plain samples, whatever the selector demands of the other series.
                 stored.select(&Selection::new(selection.matchers, selection.start, selection.end), &mut |run| {
-                    match selected.get_mut(&label_set(&run)) {
-                        Some(samples) => add_run(&run, samples),
-                        None => flow = visit(run),
+                    if let Some(samples) = selected.get_mut(&label_set(&run)) {
+                        add_run(&run, samples);
+                    }
+                    ControlFlow::Continue(())
+                })?;
+                stored.select(selection, &mut |run| {
+                    if !selected.contains_key(&label_set(&run)) {
+                        flow = visit(run);
                     }
                     flow
                 })?

@@ -62,8 +62,16 @@ impl<'a> Windows<'a> {
         };
         match estimate {
             Estimate::Deltas => interpolated(self.end_of_reported_deltas(end), DELTA_REACH_MS),
+            Estimate::Downsampled(_) if function.is_interpolated() && self.provenance.is_of_deltas => {
+                interpolated(end, DELTA_REACH_MS)
+            }
             Estimate::Downsampled(part) if function.is_interpolated() => {
-                interpolated(end, part.interval + self.lookback)
+                let window = interpolated(end, part.interval + self.lookback)?;
+                if self.whole.edges != Edges::Plain || has_one_for_most_intervals(&window, part.interval) {
+                    return Some(window);
+                }
+                // So rare samples were all kept, and give the usual result.
+                self.plain(end - self.length, end)
             }
             Estimate::Downsampled(part) => self.of_whole_intervals(part, function.samples_min(), end),
         }
@@ -82,7 +90,10 @@ impl<'a> Windows<'a> {
         let nearest_bound = |time: i64| (time + part.interval / 2).div_euclid(part.interval) * part.interval;
         let start = nearest_bound(end - self.length);
         let end = if end < part.last { nearest_bound(end) } else { end };
-        let start = start.min(end - intervals_min * part.interval);
+        self.plain(start.min(end - intervals_min * part.interval), end)
+    }
+
+    fn plain(&self, start: i64, end: i64) -> Option<Window<'a>> {
         let window = Window { start, end, ..self.whole.between(start + 1, end) };
         (window.len() > 0).then_some(window)
     }
@@ -129,4 +140,9 @@ impl<'a> Windows<'a> {
         let start = time - time.rem_euclid(part.interval) - self.length;
         Some(Window { start, end: time, ..self.whole.between(start + 1, time) })
     }
+}
+
+fn has_one_for_most_intervals(window: &Window<'_>, interval: i64) -> bool {
+    let covered = window.samples().next().zip(window.last()).map_or(0, |(first, last)| last.time - first.time);
+    2 * covered < 3 * interval * (window.len() as i64 - 1)
 }

@@ -1217,6 +1217,14 @@ export type DocumentsSaved = {
   saved: DocumentSaved[];
 };
 
+/** The rule that replaces old samples of metrics with one for each interval. */
+export type DownsampleStatus = {
+  /** How long raw samples stay, in seconds. */
+  after_s: number;
+  /** The interval in seconds. */
+  interval_s: number;
+};
+
 /** A channel, a person or a step that a drill has involved. */
 export type DrillContact = {
   name: string;
@@ -1264,6 +1272,12 @@ export type Durable = {
   peers_asked?: number;
   peers_reached?: number;
   reached: number;
+};
+
+/** The traces that took longer than those of the previous bucket, and at most `max_ns`. */
+export type DurationBucket = {
+  max_ns: number;
+  traces: number;
 };
 
 /** `POST /v1/archive/encrypt` */
@@ -2837,6 +2851,7 @@ export type OperationStatistics = {
   errors: number;
   kind: string;
   mean_ns: number;
+  /** The service has too many names, and this one stands for several. */
   merged: boolean;
   name: string;
   p50_ns: number;
@@ -3528,6 +3543,8 @@ export type RestrictedStatus = {
 export type Retention = {
   /** Retention status of each class. */
   classes: ClassRetention[];
+  /** The rule for downsampling metrics, if there is one. */
+  downsample?: DownsampleStatus;
   /** `retention.free_disk` as configured; null if unset. */
   free_disk: string | null;
   /** Rules that keep some events longer. */
@@ -4076,7 +4093,7 @@ export type SeriesStatus = {
   written_samples: number;
 };
 
-/** The calls of one service to another, with the durations that the server measured. */
+/** The calls of one service to another, with the durations that the server measured, or else the client. */
 export type ServiceEdge = {
   calls: number;
   client: string;
@@ -4778,6 +4795,17 @@ export type TraceAttributes = {
   warnings: string[];
 };
 
+/** How long all matching traces of the time range took. */
+export type TraceDurations = {
+  /** From that of the fastest trace to that of the slowest, without gaps. */
+  buckets: DurationBucket[];
+  max_ns: number;
+  p50_ns: number;
+  p95_ns: number;
+  p99_ns: number;
+  traces: number;
+};
+
 /** One page of a trace. Everything but `spans` and `cursor` describes the whole trace. */
 export type TraceResponse = {
   /** False if this node could not read all of its spans, or the members in `missing` may hold more. */
@@ -4799,21 +4827,12 @@ export type TraceResponse = {
   warnings: string[];
 };
 
-/** How long all matching traces of the time range took. */
-export type TraceDurations = {
-  buckets: { max_ns: number; traces: number }[];
-  max_ns: number;
-  p50_ns: number;
-  p95_ns: number;
-  p99_ns: number;
-  traces: number;
-};
-
 /** The first traces that match a TraceQL query, in the order of `sort`. */
 export type TraceSearchResponse = {
   /** False if spans may be missing; `warnings` says why. */
   complete: boolean;
-  durations?: TraceDurations | null;
+  /** Absent without matches, and if the newest were asked for, because that search reads no further than its limit. */
+  durations?: TraceDurations;
   /** The limit ended the search, so further traces may match too. */
   more: boolean;
   traces: FoundTrace[];

@@ -13,6 +13,8 @@ use crate::limits::DAY_MS;
 const INPUTS: usize = 6;
 /// Segments with `INPUTS` to the power of this many members stay as they are.
 const LEVELS: u32 = 4;
+/// A rewrite that frees space may be this many times as large as other merges.
+const SHRINKING_FACTOR: u64 = 12;
 /// A numbering that covers more time has imported history, and is worth merging by itself.
 const HISTORY_MS: u64 = 2 * DAY_MS.unsigned_abs();
 
@@ -84,13 +86,14 @@ impl Index {
         let mut groups: BTreeMap<(u32, u32, bool), Vec<Input<'_>>> = BTreeMap::new();
         for input in self.inputs().filter(|input| input.members().0 > 0) {
             let is_ready = || input.id.is_merged() || self.is_ready(input, policy);
-            if input.bytes() > policy.bytes_max || !is_ready() {
+            let (live, lost) = input.members();
+            let bytes_max = policy.bytes_max.saturating_mul(if lost > 0 { SHRINKING_FACTOR } else { 1 });
+            if input.bytes() > bytes_max || !is_ready() {
                 continue;
             }
             if input.needs_rewriting(policy.has_hours) {
                 return Some(Merge::of(&[input], policy.has_hours));
             }
-            let (live, lost) = input.members();
             let level = live.ilog(INPUTS);
             // A segment that has begun to expire will soon be gone.
             if level < LEVELS && lost == 0 && input.bytes() <= policy.bytes_max / INPUTS as u64 {

@@ -143,3 +143,45 @@ fn a_function_that_needs_every_sample_says_that_it_estimates() {
     assert_eq!(notices("changes(m[30m])"), [Notice::Downsampled]);
     assert_eq!(notices("max_over_time(m[30m])"), []);
 }
+
+/// Returns an index in which two nodes have each downsampled their own samples.
+fn downsampled_apart(samples: [Samples; 2]) -> SharedIndex {
+    let [one, other] = samples.map(|samples| logs_of(&samples));
+    with_downsampled(downsampled(&one), &other, 2)
+}
+
+#[test]
+fn a_delta_that_is_repeated_at_another_node_counts_once() {
+    for changes_at in 3..25 {
+        let index = downsampled_apart([1..=changes_at, changes_at..=30].map(|minutes| {
+            let mut samples = stream("m", "", minutes.map(|minute| (HOUR_MS + minute * 60_000, 1.0)));
+            samples.floats.iter_mut().for_each(|point| point.start_time = point.time - 60_000);
+            Samples { senders: vec![Sender { resource: None, is_delta: true }], ..samples }
+        }));
+        assert_eq!(graph(&index, "increase(m[2h])", [2 * HOUR_MS; 3]), [(2 * HOUR_MS, 30.0)]);
+    }
+}
+
+#[test]
+fn a_failover_neither_loses_an_interval_nor_counts_two_scrapers() {
+    for (last_of_a, first_of_b) in [(248, 249), (255, 256), (440, 441), (719, 440)] {
+        let scrapes = |origin, rounds: Range<i64>| stream("m", origin, rounds.map(|n| (n * 15_000 + 9, 1.0)));
+        let index = downsampled_apart([scrapes("a", 0..last_of_a + 1), scrapes("b", first_of_b..720)]);
+        assert_eq!(graph(&index, "count_over_time(m[3h])", [3 * HOUR_MS; 3]), [(3 * HOUR_MS, 720.0)], "{last_of_a}");
+    }
+}
+
+#[test]
+fn hourly_counters_and_deltas_keep_their_increase() {
+    let times = (1..20).map(|hour| hour * HOUR_MS + HOUR_MS / 2);
+    let counter = stream("m", "", times.clone().map(|time| (time, (time / HOUR_MS * 100) as f64)));
+    let mut deltas = stream("m", "", times.map(|time| (time, 100.0)));
+    deltas.floats.iter_mut().for_each(|point| point.start_time = point.time - HOUR_MS);
+    deltas.senders.push(Sender { resource: None, is_delta: true });
+    for logs in [&counter, &deltas].map(logs_of) {
+        for index in [logs.index(), downsampled(&logs)] {
+            let increases = graph(&index, "round(increase(m[3h]))", [6 * HOUR_MS, 9 * HOUR_MS, 600_000]);
+            assert!(increases.len() == 19 && increases.iter().all(|(_, value)| *value == 300.0), "{increases:?}");
+        }
+    }
+}

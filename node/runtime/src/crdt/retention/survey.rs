@@ -293,6 +293,13 @@ impl LogSurvey<'_> {
             Presence::Stored => self.protection_of_stored(body),
             // The keep rules spared it then, but a hold may have been placed since.
             Presence::Dropped if self.was_checked_when_dropped(seq) => self.guards.may_hold(self.class, &body.info),
+            // It may have the definitions for samples of any time.
+            Presence::Dropped if self.class == Class::Metrics => {
+                let of_any_time = BodyInfo { first: Timestamp::MIN, last: Timestamp::MAX, ..body.info };
+                self.guards
+                    .may_protect(self.class, &of_any_time)
+                    .map(|found| Protection { first: body.info.first, ..found })
+            }
             Presence::Missing | Presence::Dropped => self.guards.may_protect(self.class, &body.info),
         };
         let Some(protection) = protection else { return };

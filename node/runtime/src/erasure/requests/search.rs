@@ -409,8 +409,19 @@ impl Privacy {
             return true;
         }
         let store = &self.queries.store;
-        let header = store.log_number(&id.log).and_then(|log| store.header(BlockRef { log, seq: id.seq }).ok()?);
-        header.is_none_or(|signed| signed.header.sealed.time() <= Timestamp(filter.sealed_until_ns))
+        let Some(block) = store.log_number(&id.log).map(|log| BlockRef { log, seq: id.seq }) else { return true };
+        let Ok(Some(signed)) = store.header(block) else { return true };
+        let until = Timestamp(filter.sealed_until_ns);
+        // A member that was cut off may have downsampled the meant samples since.
+        let has_old_metrics =
+            id.class == Class::Metrics && signed.header.body(id.class).is_some_and(|body| body.first <= until);
+        signed.header.sealed.time() <= until || (has_old_metrics && self.may_be_downsampled(block))
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "it must not wait, and a body that is not here counts")]
+    fn may_be_downsampled(&self, block: BlockRef) -> bool {
+        let body = self.queries.store.body(block, Class::Metrics).ok().flatten();
+        body.is_none_or(|(_, records)| vigil_metrics::format::is_downsampled(&records))
     }
 
     /// Adds events to a request. Its requester may be writing the same ones.

@@ -218,12 +218,12 @@ impl<'a> SampledSeries<'a> {
         all.filter(|(name, value)| !["__name__", "instance", "job"].contains(name) && !value.is_empty())
     }
 
-    /// Must be called for each scrape in turn. A curve is a day long, so each hour begins at another place of it:
+    /// Must be called for each scrape in turn. A curve is short, so it takes one of its next eight points at random:
     /// months must not be a repetition that compression can find.
     pub(super) fn value(&mut self, scrape: usize) -> f64 {
         match self.motion {
             Motion::Constant(value) => value,
-            _ => self.motion.value(scrape + draw(scrape / 60) as u32 as usize),
+            _ => self.motion.value(scrape + (draw(scrape) % 8) as usize),
         }
     }
 }

@@ -35,6 +35,8 @@ pub(super) struct Job<'a> {
     arrival: Timestamp,
     /// The blocks among the open ones that must stay.
     spared: Ranges,
+    /// The last block that was lost. It may be found again, and then needs the rest of its numbering.
+    last_lost: Option<u64>,
     written: Ranges,
 }
 
@@ -56,6 +58,7 @@ impl<'a> Job<'a> {
             numbering: None,
             arrival: Timestamp::MIN,
             spared: Ranges::new(),
+            last_lost: None,
             written: Ranges::new(),
         }
     }
@@ -106,7 +109,7 @@ impl<'a> Job<'a> {
 
     /// Returns `None` if no member has the body any more.
     fn read(
-        &self,
+        &mut self,
         reading: &mut Reading<'_>,
         seq: u64,
         following: &[BodyInfo],
@@ -120,7 +123,12 @@ impl<'a> Job<'a> {
             Body::Records(records) | Body::Signed(_, records) => {
                 Ok(Some(records.erase(self.erasures.offsets(&log, seq, Class::Metrics))))
             }
-            Body::None | Body::Absent(Absence::Expired | Absence::Erased | Absence::Lost) => Ok(None),
+            Body::Absent(Absence::Lost) => {
+                self.last_lost = Some(seq);
+                self.spared.extend(self.numbering.map(|start| start..seq));
+                Ok(None)
+            }
+            Body::None | Body::Absent(Absence::Expired | Absence::Erased) => Ok(None),
             Body::Absent(why) => Err(DownsampleError::Absent { log, seq, why }),
         }
     }
@@ -136,6 +144,9 @@ impl<'a> Job<'a> {
             self.spared.extend((body.sealed >= self.period_end).then(|| body.seq..body.seq + 1));
             return Ok(());
         };
+        if self.last_lost >= Some(numbering) {
+            self.spared.push(numbering..body.seq + 1);
+        }
         self.numbering = Some(numbering);
         self.arrival = body.sealed;
         let malformed = |why| DownsampleError::Malformed { log: self.head.log, seq: body.seq, why };

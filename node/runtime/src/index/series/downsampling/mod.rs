@@ -12,13 +12,15 @@ use std::time::Duration;
 
 use tokio::runtime::Handle;
 use vigil_backend::{Absence, Status};
+use vigil_crdt::control::Profile;
 use vigil_crdt::{LogHead, LogStore};
-use vigil_model::{Class, LogId, Timestamp, ranges};
+use vigil_model::{Class, LogId, NodeId, Timestamp, ranges};
 use vigil_settings::retention_rules::DownsampleRule;
 
 use self::job::Job;
 use self::ledger::Ledger;
 use super::SeriesStore;
+use crate::base::calls::Calls;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::error::RunError;
@@ -57,6 +59,7 @@ pub(crate) struct Downsampling {
     store: Arc<dyn LogStore>,
     members: Arc<Members>,
     peers: Arc<PeerRows>,
+    calls: Calls,
     runtime: Handle,
     own_log: LogId,
     ledger_file: PathBuf,
@@ -76,6 +79,7 @@ impl Downsampling {
             store: foundation.store.clone(),
             members: foundation.members.clone(),
             peers: foundation.rows.clone(),
+            calls: foundation.calls.clone(),
             runtime: foundation.runtime.clone(),
             own_log: foundation.identity.log,
             ledger_file: foundation.settings.data_dir.join("retention.downsampled"),
@@ -84,8 +88,16 @@ impl Downsampling {
 
     /// Returns why this node must leave its samples raw for now.
     fn obstacle(&self) -> Option<String> {
-        if self.members.snapshot().is_restricted(&self.own_log.node) {
+        let control = self.members.snapshot();
+        if control.is_restricted(&self.own_log.node) {
             return Some("a restricted member cannot delete its samples on other members".to_owned());
+        }
+        // Members might otherwise learn that weeks of raw samples have expired before they have fetched the results.
+        let is_store = |node: &&NodeId| control.member(node).is_some_and(|member| member.profile != Profile::Edge);
+        let stores: Vec<&NodeId> =
+            control.full_members().filter(|node| **node != self.own_log.node).filter(is_store).collect();
+        if !stores.is_empty() && !stores.into_iter().any(|node| self.calls.is_connected(node)) {
+            return Some("no member is connected that could keep a copy of the result".to_owned());
         }
         let member = self.members.name(self.peers.members_without_histories().first()?);
         Some(format!("{member} runs an earlier release, or has not connected since this node started"))

@@ -65,7 +65,7 @@ impl OpenIndex {
         let manifest = manifest.filter(|manifest| manifest.position <= follower.recovered_local_seq);
         // It is replaced at once, because the log might otherwise grow past its position before the next start.
         if manifest.is_none() && (files.has_manifest() || !present.is_empty()) {
-            tracing::warn!("the series index is unusable: rebuilding it from the log");
+            tracing::warn!("the series index is from another release, or unusable: rebuilding it from the log");
             files.write_manifest(&Manifest::default().encode())?;
         }
         let manifest = manifest.unwrap_or_default();
