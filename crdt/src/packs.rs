@@ -1,4 +1,4 @@
-//! Packs: consecutive bodies of one log and class, stored together as columns (`docs/formats/pack.md`).
+//! Packs: consecutive bodies of one log and class, stored together as columns (`docs/internals/formats/pack.md`).
 //!
 //! A pack compresses better than its members, and is divided into pieces of like records, of which a query reads only
 //! the blocks that it needs. Its *head* takes the place of its first member's row. The row of every other member is a

@@ -13,7 +13,8 @@
 //! - `headers`, by log number u32 ‖ seq u64: local sequence number, 7 bytes ‖ layout u8 = 1 ‖ classes of the bodies
 //!   that came with it, a bit each, u8 ‖ the header's bytes, signature included. Only a repair rewrites these rows.
 //! - `body_control`, `body_audit`, `body_findings`, `body_logs`, `body_metrics` and `body_traces`, by log number u32 ‖
-//!   seq u64: a stored body (`docs/formats/body.md`), with its own checksums; or a row of a pack (`packs.rs`).
+//!   seq u64: a stored body (`docs/internals/formats/body.md`), with its own checksums; or a row of a pack
+//!   (`packs.rs`).
 //! - `arrival`, by local sequence number u64: log number u32 ‖ seq u64 ‖ n u8 ‖ n × { class u8 ‖ records u32 ‖ raw
 //!   bytes u32 }. The highest bit of n is set for a backfill.
 //! - `fills`, by local sequence number u64: a copy of each backfill's `arrival` row.

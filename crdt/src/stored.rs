@@ -1,4 +1,4 @@
-//! The storage format of a body (`docs/formats/body.md`).
+//! The storage format of a body (`docs/internals/formats/body.md`).
 //!
 //! ```text
 //! head: version u8 │ flags u8 = 0 │ class u8 │ records u32 │ raw length u32 │ salts

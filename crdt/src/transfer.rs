@@ -12,10 +12,10 @@
 //! are a valid body that matches the header is checked later ([`crate::LogStore::decode`], [`crate::body::verify`]).
 //!
 //! A block frame is the payload of an announcement on the sync stream and of every frame on a range stream. Archives
-//! store frames with a header (`docs/formats/archive.md`). Numbers are little-endian. Form 1 is encoded and form 2 is
-//! plain; a body with erased records is always encoded. Classes are in ascending order. If the header is present, it
-//! must list every body in the frame, but some or all of its bodies may be omitted. Without the header there is at
-//! least one body.
+//! store frames with a header (`docs/internals/formats/archive.md`). Numbers are little-endian. Form 1 is encoded and
+//! form 2 is plain; a body with erased records is always encoded. Classes are in ascending order. If the header is
+//! present, it must list every body in the frame, but some or all of its bodies may be omitted. Without the header
+//! there is at least one body.
 //!
 //! These limits are checked before anything is copied: 1 MiB per frame, 5 KiB per header, 304 KiB per body on the wire,
 //! and 1,024 records and 256 KiB of record bytes in a plain body. The parser rejects truncation, trailing bytes, an

@@ -2,7 +2,7 @@
 
 The site has the layout of the repository, so that the same relative links work in both. It holds the README, the
 pages under docs/ and every file that they link to. Its navigation is read from docs/README.md. MkDocs fails on a link
-to a missing file or heading.
+to a missing file or heading. The former addresses in redirects.yml lead to the pages that replaced them.
 """
 
 import logging
@@ -14,15 +14,17 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
+import yaml
 from mkdocs.commands.build import build
 from mkdocs.config import load_config
 from mkdocs.exceptions import Abort
+from mkdocs_redirects.plugin import get_html_path
 
 HERE = Path(__file__).resolve().parent
 REPOSITORY = HERE.parent.parent
 INDEX = Path("docs/README.md")
 # These folders have an index of their own.
-LISTED_ELSEWHERE = (Path("docs/adr"), Path("docs/formats"))
+LISTED_ELSEWHERE = (Path("docs/internals/adr"), Path("docs/internals/formats"))
 
 CODE = re.compile(r"^ *```.*?^ *```|`[^`\n]*`", re.DOTALL | re.MULTILINE)
 RELATIVE_LINK = re.compile(r"\]\((?![a-z]+:)([^)#\s]+)(?:#[^)]*)?\)")
@@ -99,6 +101,24 @@ def navigation() -> tuple[Navigation, set[Path]]:
     return tabs, listed
 
 
+def read_redirects() -> dict[str, str]:
+    """Returns the page that replaces each former one, as paths within the repository."""
+    moves = yaml.safe_load((HERE / "redirects.yml").read_text("utf-8"))
+    return {f"docs/{old}": f"docs/{new}" for old, new in moves.items()}
+
+
+def redirect_problems(redirects: dict[str, str], site: Path) -> Iterator[str]:
+    """Follows each redirect of the built site. The plugin itself would overwrite a page without a warning."""
+    for old, new in redirects.items():
+        source = site / get_html_path(old, use_directory_urls=False)
+        target = site / get_html_path(new, use_directory_urls=False)
+        address = os.path.relpath(target, source.parent)
+        if (REPOSITORY / old).exists():
+            yield f"{old} exists, but a redirect hides it"
+        elif not (source.is_file() and target.is_file() and f'url={address}"' in source.read_text("utf-8")):
+            yield f"{old} does not redirect to {new}"
+
+
 def main(output: Path) -> int:
     logging.basicConfig(level=logging.WARNING, format="%(message)s")
     pages = sorted(path.relative_to(REPOSITORY) for path in (REPOSITORY / "docs").rglob("*.md"))
@@ -111,16 +131,21 @@ def main(output: Path) -> int:
         print(f"{output} is neither empty nor an earlier build of the site", file=sys.stderr)
         return 1
 
+    redirects = read_redirects()
     with tempfile.TemporaryDirectory() as sources:
         copy_with_linked_files([Path("README.md"), *pages], Path(sources))
         config = load_config(str(HERE / "mkdocs.yml"), docs_dir=sources, site_dir=str(output.resolve()), nav=tabs)
+        config.plugins["redirects"].config["redirect_maps"] = redirects
         config.plugins.on_startup(command="build", dirty=False)
         try:
             build(config)
         except Abort as error:
             print(error.message, file=sys.stderr)
             return 1
-    return 1 if unlisted else 0
+    problems = list(redirect_problems(redirects, output))
+    for problem in problems:
+        print(problem, file=sys.stderr)
+    return 1 if unlisted or problems else 0
 
 
 if __name__ == "__main__":

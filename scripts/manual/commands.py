@@ -22,7 +22,7 @@ All [commands](commands.md) use the same exit codes, which `vigil help exit-code
 
 EXIT_CODES_NOTES = """\
 A query that exits with 6 has still printed its rows, but [may lack some](../concepts/completeness.md). For each of the
-other failures, the [runbooks](../operations/runbooks.md) say what to do.
+other failures, the [runbooks](../operations/troubleshooting.md) say what to do.
 """
 
 

@@ -30,9 +30,9 @@ INTRODUCTION = """\
 Every node serves these metrics about itself at `/metrics`, in Prometheus's text format, to a token with the role
 `operator`. Those of a feature appear once the feature is in use. Counters start at zero when the process starts.
 
-[Alert rules and a dashboard](../guides/deploy.md#prometheus-and-grafana) for them are included, and
-[resource usage](../guides/resources.md) says which to watch. Some names use
-[older terms](../glossary.md#released-names).
+[Alert rules and a dashboard](../operations/deploy.md#prometheus-and-grafana) for them are included, and
+[resource usage](../operations/monitoring.md) says which to watch. Some names use
+[older terms](../concepts/glossary.md#released-names).
 To store the metrics of other programs, see [Metrics](../guides/metrics.md).
 """
 

@@ -1,4 +1,4 @@
-# The settings of the site. build_site.py adds the pages and the navigation.
+# The settings of the site. build_site.py adds the pages, the navigation and the redirects.
 site_name: Vigil
 strict: true
 validation:
@@ -14,7 +14,7 @@ theme:
     - {media: "(prefers-color-scheme: dark)", scheme: slate, primary: black}
 
 use_directory_urls: false
-plugins: [search]
+plugins: [search, redirects]
 
 markdown_extensions:
   - pymdownx.highlight

@@ -33,9 +33,9 @@ fn each_failure_has_a_code_message_hint_and_exit_code() {
 
 #[test]
 fn the_codes_are_in_the_guide() {
-    let guide = include_str!("../../docs/guides/cluster.md");
+    let guide = include_str!("../../docs/operations/cluster.md");
     for (code, ..) in FAILURES {
-        assert!(guide.contains(&format!("`{code}`")), "docs/guides/cluster.md says nothing of {code}");
+        assert!(guide.contains(&format!("`{code}`")), "docs/operations/cluster.md says nothing of {code}");
     }
 }
 

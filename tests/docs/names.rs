@@ -30,7 +30,7 @@ fn assert_tests_exist(names: &BTreeSet<&str>) {
 
 #[test]
 fn the_security_guide_names_existing_tests() {
-    let guide = std::fs::read_to_string(repository("docs/guides/security.md")).expect("readable");
+    let guide = std::fs::read_to_string(repository("docs/operations/security.md")).expect("readable");
     let (_, section) = guide.split_once("## OWASP").expect("the section");
     let section = section.split("\n## ").next().unwrap_or(section);
     assert_tests_exist(&section.split('`').skip(1).step_by(2).filter(|quoted| quoted.contains('_')).collect());

@@ -1,4 +1,4 @@
-//! The settings below `assistant`, which `docs/settings.md` describes.
+//! The settings below `assistant`, which `docs/reference/settings.md` describes.
 
 use std::path::PathBuf;
 use std::time::Duration;

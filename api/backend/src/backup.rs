@@ -28,7 +28,7 @@ pub trait BackupBackend: Send + Sync {
     /// Returns the state of the last rebuild.
     fn rebuilding(&self) -> Boxed<'static, Result<RebuildStatus, ClusterFailure>>;
 
-    /// Streams an archive (`docs/formats/archive.md`). An error item ends the stream.
+    /// Streams an archive (`docs/internals/formats/archive.md`). An error item ends the stream.
     fn export(&self, choice: ArchiveSelection) -> Boxed<'static, Result<Pieces, ClusterFailure>>;
 
     /// Starts importing an archive of this cluster. Refuses one of another cluster.

@@ -28,7 +28,7 @@ const CONTENT_TYPE: HeaderValue = HeaderValue::from_static("application/vnd.vigi
 
 pub(super) fn routes(api: &mut Routes) {
     api.get("/v1/export", Need::Administer, export, |op| {
-        op.id("exportArchive").summary("Export an archive of signed blocks (docs/formats/archive.md)");
+        op.id("exportArchive").summary("Export an archive of signed blocks (docs/internals/formats/archive.md)");
         op.query("log").about("Only these logs, as node.epoch; comma-separated or repeated");
         op.query("node").about("Only the logs of these nodes, by name or key prefix");
         op.query("class").about("Only bodies of these classes; defaults to all. Headers are always included");

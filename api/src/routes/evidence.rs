@@ -24,9 +24,9 @@ pub(super) fn routes(api: &mut Routes) {
     api.get("/v1/audit/proof/{id}", Need::Read, proof, |op| {
         op.id("proof").summary("Get the proof of an event");
         op.details(
-            "Returns a bundle (docs/formats/bundle.md) that links the event to the signature of its block, and that \
-             block to a checkpoint and its witnesses. `vigil audit check` and `vigil-verify` verify it without a \
-             node. An event outside the token's scope gets 404.",
+            "Returns a bundle (docs/internals/formats/bundle.md) that links the event to the signature of its block, \
+             and that block to a checkpoint and its witnesses. `vigil audit check` and `vigil-verify` verify it \
+             without a node. An event outside the token's scope gets 404.",
         );
         op.path("id").about("The `_id` of a row");
         op.query("blocks").integer().min(1).about(

@@ -1,7 +1,7 @@
 //! Core data types: events, node identities and time.
 //!
 //! All higher layers use these types. They do no IO and use no clock or randomness. The byte layouts are documented in
-//! `docs/formats/`.
+//! `docs/internals/formats/`.
 
 mod backoff;
 mod block;

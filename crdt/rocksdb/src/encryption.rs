@@ -1,7 +1,7 @@
 //! Encrypts bodies before they are passed to RocksDB, if the store has a cipher.
 //!
 //! ```text
-//! encrypted body: mark u8 = 0xe1 │ note 28 │ the body (docs/formats/body.md), encrypted │ tag 16
+//! encrypted body: mark u8 = 0xe1 │ note 28 │ the body (docs/internals/formats/body.md), encrypted │ tag 16
 //! ```
 //! A plaintext body never starts with this mark: its first byte is its version. The encryption context is the table
 //! name and the row key, so a value cannot be swapped for another. Encryption is transparent to the layers above the

@@ -1,4 +1,4 @@
-//! A self-verifying archive of signed blocks, for offline transfer (`docs/formats/archive.md`).
+//! A self-verifying archive of signed blocks, for offline transfer (`docs/internals/formats/archive.md`).
 //!
 //! ```text
 //! "VIGILARC" │ version u8 = 1 │ pieces: kind u8 │ length u32 │ bytes

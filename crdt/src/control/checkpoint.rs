@@ -2,7 +2,7 @@
 //! copies.
 //!
 //! A witness counts for the checkpoint whose author and positions it repeats. An author cannot witness its own
-//! checkpoint. The records are specified in `docs/formats/control.md`.
+//! checkpoint. The records are specified in `docs/internals/formats/control.md`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

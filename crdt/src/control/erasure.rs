@@ -5,7 +5,7 @@
 //! by position is shown; of several receipts from one node, the latest by its own clock.
 //!
 //! A node writes its receipt once none of its files contains the events. The records are specified in
-//! `docs/formats/control.md`.
+//! `docs/internals/formats/control.md`.
 //!
 //! An erasure cannot be undone. Removing a member does not restore what its requests have already destroyed, even if
 //! its log now ends before them. Nodes that do not know the erasure reject later copies of such a body, so it stays

@@ -1,6 +1,6 @@
 //! Serializes control records so that they are readable in `class=control` queries.
 //!
-//! `docs/formats/control.md` specifies what all control records share, and the kinds that third parties read:
+//! `docs/internals/formats/control.md` specifies what all control records share, and the kinds that third parties read:
 //! checkpoints, witnesses, erasure requests and receipts. The other kinds follow. Short values are text, and hashes and
 //! token ids are hexadecimal. Lists that only programs read are packed into bytes.
 //!
@@ -8,7 +8,7 @@
 //!
 //! - `member.admit`: admits the node. Fields: `control.node`, `control.name`, `control.profile` (`full`, `edge`),
 //!   `control.adopted`?
-//! - `member.admit_restricted`, `member.role`: see `docs/formats/control.md`
+//! - `member.admit_restricted`, `member.role`: see `docs/internals/formats/control.md`
 //! - `member.remove`: removes it permanently; the positions say how many blocks of its logs count. Fields:
 //!   `control.node`, `control.reason`, `control.positions`
 //! - `member.void`: once it is removed, its control records count only up to these positions. Fields: `control.node`,

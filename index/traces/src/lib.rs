@@ -1,7 +1,7 @@
 //! Spans and traces.
 //!
-//! A span is one record of class `traces`, with the [`fields`] that `docs/formats/spans.md` describes. [`Span`] is that
-//! record in decoded form, and [`Trace`] arranges the spans of one trace as a tree.
+//! A span is one record of class `traces`, with the [`fields`] that `docs/internals/formats/spans.md` describes.
+//! [`Span`] is that record in decoded form, and [`Trace`] arranges the spans of one trace as a tree.
 
 pub mod fields;
 mod id;

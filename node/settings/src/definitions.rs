@@ -1,5 +1,5 @@
 //! The table of all settings: path, kind, default and help. Validation, environment variables, `config show`,
-//! `config init` and docs/settings.md all use it.
+//! `config init` and docs/reference/settings.md all use it.
 
 use vigil_backend::limits::CONNECTIONS_MAX;
 

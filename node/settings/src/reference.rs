@@ -1,4 +1,4 @@
-//! Renders the settings reference, docs/settings.md, and tests that it is up to date.
+//! Renders the settings reference, docs/reference/settings.md, and tests that it is up to date.
 
 use vigil_model::units::{duration_text, size_text};
 
@@ -66,5 +66,5 @@ fn duration(ms: u64) -> String {
 
 #[test]
 fn the_reference_is_up_to_date() {
-    expect_test::expect_file!["../../../docs/settings.md"].assert_eq(&render());
+    expect_test::expect_file!["../../../docs/reference/settings.md"].assert_eq(&render());
 }

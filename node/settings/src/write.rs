@@ -52,21 +52,21 @@ const SECTIONS: &str = "
 #  scrape_configs:
 #    - {job_name: node, static_configs: [{targets: ['localhost:9100']}]}
 
-# What may be set up in the browser, without a change of this file (docs/guides/fleet.md).
+# What may be set up in the browser, without a change of this file (docs/operations/fleet.md).
 #fleet:
 #  delegate: [secrets, checks, scrape]
 #  directories: [/var/log]
 
-# Notifications about incidents (docs/guides/notify.md).
+# Notifications about incidents (docs/guides/notifications.md).
 #alerts:
 #  receivers:
 #    ops: {webhook: 'http://127.0.0.1:9000/hook'}
 
-# Signing in with a company account (docs/guides/single-sign-on.md).
+# Signing in with a company account (docs/operations/single-sign-on.md).
 #sso:
 #  oidc: {issuer: 'http://127.0.0.1:5556', client_id: vigil}
 
-# How long events are kept, by class; forever if there is no rule (docs/guides/retention.md).
+# How long events are kept, by class; forever if there is no rule (docs/operations/retention.md).
 #retention:
 #  logs: {age: 30d, size: 200GiB}
 #  keep:

@@ -78,7 +78,7 @@ reload_settings() {
 # With the drop-in of the installation guide.
 listen_on_port_514() {
     mkdir "$root/etc/systemd/system/vigil.service.d"
-    sed -n '/^# Ports below 1024/,/^$/p' docs/guides/install.md | sed '1i [Service]' >"$root/etc/systemd/system/vigil.service.d/ports.conf"
+    sed -n '/^# Ports below 1024/,/^$/p' docs/operations/install.md | sed '1i [Service]' >"$root/etc/systemd/system/vigil.service.d/ports.conf"
     sed -i 's/:5514/:514/' "$root/etc/vigil/vigil.yaml"
     inside systemctl daemon-reload
     inside systemctl restart vigil

@@ -105,7 +105,11 @@ const TARGETS: &[Target] = &[
     Target { name: "logql", check: Text(queries::logql), seeds: QUERIES },
     Target { name: "promql", check: Text(queries::promql), seeds: Examples(&["index/promql"]) },
     Target { name: "traceql", check: Text(queries::traceql), seeds: Examples(&["index/traceql"]) },
-    Target { name: "rules", check: Text(documents::rules), seeds: Examples(&["alerts/detect", "docs/guides"]) },
+    Target {
+        name: "rules",
+        check: Text(documents::rules),
+        seeds: Examples(&["alerts/detect", "docs/guides", "docs/operations"]),
+    },
     Target {
         name: "go_template",
         check: Text(documents::go_template),
@@ -119,12 +123,18 @@ const TARGETS: &[Target] = &[
     Target {
         name: "document",
         check: Text(documents::document),
-        seeds: Examples(&["node/documents", "alerts/workflows", "docs/guides"]),
+        seeds: Examples(&["node/documents", "alerts/workflows", "docs/guides", "docs/operations"]),
     },
     Target {
         name: "workflows_and_routing",
         check: Text(documents::workflows_and_routing),
-        seeds: Examples(&["alerts/workflows", "alerts/respond/src/routing", "node/fleet", "docs/guides"]),
+        seeds: Examples(&[
+            "alerts/workflows",
+            "alerts/respond/src/routing",
+            "node/fleet",
+            "docs/guides",
+            "docs/operations",
+        ]),
     },
     Target { name: "calendar", check: Text(documents::calendar), seeds: Examples(&["alerts/oncall"]) },
     Target {
@@ -138,7 +148,11 @@ const TARGETS: &[Target] = &[
         seeds: Examples(&["ingest/src/stages/threat"]),
     },
     Target { name: "geoip", check: Bytes(documents::geoip), seeds: Examples(&["ingest/src/stages/geoip"]) },
-    Target { name: "ingest_settings", check: Text(documents::ingest_settings), seeds: Examples(&["docs/guides"]) },
+    Target {
+        name: "ingest_settings",
+        check: Text(documents::ingest_settings),
+        seeds: Examples(&["docs/guides", "docs/operations"]),
+    },
     Target { name: "value", check: Text(documents::value), seeds: Examples(&["base/model", "base/net"]) },
     Target { name: "archive", check: Bytes(binary::archive), seeds: Built(binary::archive_seeds) },
     Target { name: "peer", check: Bytes(binary::peer), seeds: Built(binary::peer_seeds) },

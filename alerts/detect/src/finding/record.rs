@@ -1,6 +1,6 @@
 //! Encodes a finding as a record, and parses it from an untrusted one.
 //!
-//! Findings and cursors are ordinary records (`docs/formats/record.md`) of class `findings`, distinguished by
+//! Findings and cursors are ordinary records (`docs/internals/formats/record.md`) of class `findings`, distinguished by
 //! `event.action`. Unknown or malformed records are skipped, and unknown fields are ignored. Event and log ids have
 //! their usual text form.
 //!

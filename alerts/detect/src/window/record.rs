@@ -1,6 +1,7 @@
 //! Encodes a partial as a record, and parses it from an untrusted one.
 //!
-//! A partial is an ordinary record (`docs/formats/record.md`) of class `findings`, timed at the start of the window.
+//! A partial is an ordinary record (`docs/internals/formats/record.md`) of class `findings`, timed at the start of the
+//! window.
 //!
 //! - `event.kind` (text): `state`
 //! - `event.action` (text): `rule.window`
@@ -18,7 +19,7 @@
 //!
 //! # Tally
 //!
-//! Numbers are little-endian; `varint` is as in `docs/formats/record.md`.
+//! Numbers are little-endian; `varint` is as in `docs/internals/formats/record.md`.
 //!
 //! ```text
 //! 16      epoch of the log that was counted; its node is the author of the record

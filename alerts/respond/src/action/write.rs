@@ -1,7 +1,7 @@
 //! Encodes an action as a record.
 //!
-//! An action is an ordinary record (`docs/formats/record.md`) of class `findings`, timed by the author's clock.
-//! `message` describes it for people; programs ignore it. The kinds, by `action.kind`, are:
+//! An action is an ordinary record (`docs/internals/formats/record.md`) of class `findings`, timed by the author's
+//! clock. `message` describes it for people; programs ignore it. The kinds, by `action.kind`, are:
 //!
 //! - `incident.ack`: acknowledges the incident. Fields: `action.incident`, `action.until`? (time)
 //! - `incident.unack`: withdraws the acknowledgement. Fields: `action.incident`

@@ -1,4 +1,4 @@
-//! The records of class `metrics` (`docs/formats/metrics.md`).
+//! The records of class `metrics` (`docs/internals/formats/metrics.md`).
 //!
 //! A [`Definition`] gives a series a number, a [`Batch`] holds the samples of many series by their numbers, and a
 //! [`Description`] describes a family of metrics. Each belongs to a *numbering* of its log. Records come from peers, so

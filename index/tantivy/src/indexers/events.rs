@@ -57,8 +57,8 @@ impl Indexer for EventIndexer {
     }
 }
 
-/// Whether a record of metrics marks a body with histories (`docs/formats/metrics.md`). Their samples may be of any day
-/// between the body's records, and years of them must not need a directory for each day.
+/// Whether a record of metrics marks a body with histories (`docs/internals/formats/metrics.md`). Their samples may be
+/// of any day between the body's records, and years of them must not need a directory for each day.
 fn is_bound(record: &Record<'_>) -> bool {
     matches!(record.get("__bound__"), Some(Value::Int(_)))
 }

@@ -51,10 +51,10 @@ test('a script or a source file is not linked', () => {
 });
 
 test('the outline leads to pages, repeated headings and settings', () => {
-  expect(headingsOf('adr/1.md\n# Why\na.md\n# Rules\n## `Rules`')).toEqual([
+  expect(headingsOf('internals/1.md\n# Why\na.md\n# Rules\n## `Rules`')).toEqual([
     { label: 'Rules', path: '/manual/a' },
     { label: 'Rules · Rules', path: '/manual/a#rules-1' },
-    { label: 'Why', path: '/manual/adr/1' },
+    { label: 'Why', path: '/manual/internals/1' },
   ]);
-  expect(settingsOf(read('settings.md')).map(({ label }) => label)).toContain('web.public_url');
+  expect(settingsOf(read('reference/settings.md')).map(({ label }) => label)).toContain('web.public_url');
 });

@@ -2,7 +2,7 @@
 import type { Entry } from '$lib/shell/catalogue';
 import { anchorNamer, manualPath, plainHeading, settingAnchor, settingOf } from './links';
 
-const FOR_CONTRIBUTORS = /^\/manual\/(adr|formats)\//;
+const FOR_CONTRIBUTORS = /^\/manual\/internals\//;
 
 /** All pages, then all headings. The outline has the path of each page on a line, followed by its headings. */
 export function headingsOf(outline: string): Entry[] {
@@ -25,5 +25,5 @@ export function headingsOf(outline: string): Entry[] {
 /** The settings in the text of `settings.md`. */
 export function settingsOf(markdown: string): Entry[] {
   const names = markdown.split('\n').flatMap((line) => settingOf(line) ?? []);
-  return names.map((name) => ({ label: name, path: `/manual/settings#${settingAnchor(name)}` }));
+  return names.map((name) => ({ label: name, path: `/manual/reference/settings#${settingAnchor(name)}` }));
 }

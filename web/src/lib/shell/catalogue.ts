@@ -78,7 +78,9 @@ async function entities(kind: EntityKind, signal: AbortSignal): Promise<Listing>
   };
 }
 
-const settings = async (signal: AbortSignal) => ({ entries: settingsOf(await readManual('settings.md', signal)) });
+const settings = async (signal: AbortSignal) => ({
+  entries: settingsOf(await readManual('reference/settings.md', signal)),
+});
 const manual = async (signal: AbortSignal) => ({ entries: headingsOf(await readManual('outline.txt', signal)) });
 
 const SOURCES: Source[] = [

@@ -5,7 +5,7 @@ export interface Destination {
   label: string;
   path: string;
   needs: Permission;
-  /** The page of the manual about it, below `docs/guides`. */
+  /** The page of the manual about it, below `docs`. */
   guide: string;
   /** The key that follows `g` to go there. */
   key?: string;
@@ -28,93 +28,100 @@ export const SECTIONS: Section[] = [
   {
     label: 'Home',
     pages: [
-      { label: 'Home', path: '/', needs: 'read', guide: 'first-steps#the-home-page', key: 'h' },
-      { label: 'Get started', path: '/start', needs: 'operateAll', guide: 'first-steps' },
+      { label: 'Home', path: '/', needs: 'read', guide: 'tutorials/first-steps#the-home-page', key: 'h' },
+      { label: 'Get started', path: '/start', needs: 'operateAll', guide: 'tutorials/first-steps' },
     ],
   },
   {
     label: 'Explore',
     pages: [
-      { label: 'Search', path: '/search', needs: 'read', guide: 'web#search', key: 'e' },
-      { label: 'Metrics', path: '/explore', needs: 'readMetrics', guide: 'web#metrics', key: 'm' },
-      { label: 'Traces', path: '/traces', needs: 'readTraces', guide: 'web#traces', key: 't', shared: TRACE_FILTER },
+      { label: 'Search', path: '/search', needs: 'read', guide: 'guides/web#search', key: 'e' },
+      { label: 'Metrics', path: '/explore', needs: 'readMetrics', guide: 'guides/web#metrics', key: 'm' },
+      {
+        label: 'Traces',
+        path: '/traces',
+        needs: 'readTraces',
+        guide: 'guides/web#traces',
+        key: 't',
+        shared: TRACE_FILTER,
+      },
       {
         label: 'Service map',
         path: '/traces/services',
         needs: 'readTraces',
-        guide: 'web#the-service-map',
+        guide: 'guides/web#the-service-map',
         shared: TRACE_FILTER,
       },
-      { label: 'Cardinality', path: '/explore/cardinality', needs: 'readMetrics', guide: 'metrics' },
+      { label: 'Cardinality', path: '/explore/cardinality', needs: 'readMetrics', guide: 'guides/metrics' },
     ],
   },
   {
     label: 'Dashboards',
-    pages: [{ label: 'Dashboards', path: '/dashboards', needs: 'read', guide: 'dashboards', key: 'd' }],
+    pages: [{ label: 'Dashboards', path: '/dashboards', needs: 'read', guide: 'guides/dashboards', key: 'd' }],
   },
   {
     label: 'Systems',
     pages: [
-      { label: 'Services', path: '/services', needs: 'read', guide: 'services-and-hosts' },
-      { label: 'Hosts', path: '/hosts', needs: 'read', guide: 'services-and-hosts' },
-      { label: 'Assets', path: '/assets', needs: 'readIncidents', guide: 'assets' },
+      { label: 'Services', path: '/services', needs: 'read', guide: 'guides/services-and-hosts' },
+      { label: 'Hosts', path: '/hosts', needs: 'read', guide: 'guides/services-and-hosts' },
+      { label: 'Assets', path: '/assets', needs: 'readIncidents', guide: 'guides/assets' },
     ],
   },
   {
     label: 'Incidents',
     pages: [
-      { label: 'Incidents', path: '/incidents', needs: 'readIncidents', guide: 'incidents', key: 'i' },
-      { label: 'Silences', path: '/silences', needs: 'readIncidents', guide: 'incidents' },
-      { label: 'Actions', path: '/actions', needs: 'readActions', guide: 'actions' },
-      { label: 'Risk', path: '/risk', needs: 'readIncidents', guide: 'assets' },
-      { label: 'Weekly report', path: '/report', needs: 'readIncidents', guide: 'patterns' },
-      { label: 'On-call report', path: '/oncall/report', needs: 'readIncidents', guide: 'contacts' },
+      { label: 'Incidents', path: '/incidents', needs: 'readIncidents', guide: 'guides/incidents', key: 'i' },
+      { label: 'Silences', path: '/silences', needs: 'readIncidents', guide: 'guides/incidents' },
+      { label: 'Actions', path: '/actions', needs: 'readActions', guide: 'guides/actions' },
+      { label: 'Risk', path: '/risk', needs: 'readIncidents', guide: 'guides/assets' },
+      { label: 'Weekly report', path: '/report', needs: 'readIncidents', guide: 'guides/patterns' },
+      { label: 'On-call report', path: '/oncall/report', needs: 'readIncidents', guide: 'guides/contacts' },
     ],
   },
   {
     label: 'Alerting',
     pages: [
-      { label: 'Rules', path: '/rules', needs: 'readAll', guide: 'rules', key: 'r' },
-      { label: 'Receivers', path: '/oncall/receivers', needs: 'operateAll', guide: 'routing' },
-      { label: 'Routes', path: '/oncall/routes', needs: 'readAll', guide: 'routing' },
-      { label: 'On-call', path: '/oncall', needs: 'readAll', guide: 'oncall', key: 'o' },
-      { label: 'Policies', path: '/oncall/policies', needs: 'readAll', guide: 'escalation' },
-      { label: 'Contacts', path: '/oncall/contacts', needs: 'read', guide: 'contacts' },
-      { label: 'Workflows', path: '/workflows', needs: 'operateAll', guide: 'workflows' },
-      { label: 'Runs', path: '/workflows/runs', needs: 'readIncidents', guide: 'workflows' },
+      { label: 'Rules', path: '/rules', needs: 'readAll', guide: 'guides/rules', key: 'r' },
+      { label: 'Receivers', path: '/oncall/receivers', needs: 'operateAll', guide: 'guides/routing' },
+      { label: 'Routes', path: '/oncall/routes', needs: 'readAll', guide: 'guides/routing' },
+      { label: 'On-call', path: '/oncall', needs: 'readAll', guide: 'guides/oncall', key: 'o' },
+      { label: 'Policies', path: '/oncall/policies', needs: 'readAll', guide: 'guides/escalation' },
+      { label: 'Contacts', path: '/oncall/contacts', needs: 'read', guide: 'guides/contacts' },
+      { label: 'Workflows', path: '/workflows', needs: 'operateAll', guide: 'guides/workflows' },
+      { label: 'Runs', path: '/workflows/runs', needs: 'readIncidents', guide: 'guides/workflows' },
     ],
   },
   {
     label: 'Uptime',
     pages: [
-      { label: 'Checks', path: '/checks', needs: 'readAll', guide: 'uptime', key: 'u' },
-      { label: 'Status pages', path: '/status-pages', needs: 'readAll', guide: 'status-page' },
+      { label: 'Checks', path: '/checks', needs: 'readAll', guide: 'guides/uptime', key: 'u' },
+      { label: 'Status pages', path: '/status-pages', needs: 'readAll', guide: 'guides/status-page' },
     ],
   },
   {
     label: 'Admin',
     pages: [
       ...grouped('Settings', [
-        { label: 'Sources', path: '/settings', needs: 'operate', guide: 'ingest' },
-        { label: 'Targets', path: '/explore/targets', needs: 'operate', guide: 'scraping' },
-        { label: 'Scrubbing', path: '/settings/scrubbing', needs: 'operate', guide: 'scrubbing' },
-        { label: 'Fleet', path: '/settings/fleet', needs: 'operate', guide: 'fleet' },
-        { label: 'Notifications', path: '/settings/notifications', needs: 'operate', guide: 'notify' },
-        { label: 'Integrations', path: '/settings/integrations', needs: 'operate', guide: 'web#integrations' },
-        { label: 'Documents', path: '/documents', needs: 'operate', guide: 'documents' },
+        { label: 'Sources', path: '/settings', needs: 'operate', guide: 'guides/ingest' },
+        { label: 'Targets', path: '/explore/targets', needs: 'operate', guide: 'guides/scraping' },
+        { label: 'Scrubbing', path: '/settings/scrubbing', needs: 'operate', guide: 'guides/scrubbing' },
+        { label: 'Fleet', path: '/settings/fleet', needs: 'operate', guide: 'operations/fleet' },
+        { label: 'Notifications', path: '/settings/notifications', needs: 'operate', guide: 'guides/notifications' },
+        { label: 'Integrations', path: '/settings/integrations', needs: 'operate', guide: 'guides/web#integrations' },
+        { label: 'Documents', path: '/documents', needs: 'operate', guide: 'guides/documents' },
       ]),
       ...grouped('Sites', [
-        { label: 'Members', path: '/sites', needs: 'operate', guide: 'cluster', key: 's' },
-        { label: 'Storage', path: '/sites/storage', needs: 'operate', guide: 'retention' },
-        { label: 'Privacy', path: '/sites/privacy', needs: 'operateAll', guide: 'privacy' },
-        { label: 'Integrity', path: '/sites/integrity', needs: 'operate', guide: 'verify' },
+        { label: 'Members', path: '/sites', needs: 'operate', guide: 'operations/cluster', key: 's' },
+        { label: 'Storage', path: '/sites/storage', needs: 'operate', guide: 'operations/retention' },
+        { label: 'Privacy', path: '/sites/privacy', needs: 'operateAll', guide: 'operations/privacy' },
+        { label: 'Integrity', path: '/sites/integrity', needs: 'operate', guide: 'operations/verify' },
       ]),
       ...grouped('People', [
-        { label: 'Accounts', path: '/people', needs: 'admin', guide: 'accounts', key: 'p' },
-        { label: 'Groups', path: '/people/groups', needs: 'admin', guide: 'accounts' },
-        { label: 'Roles', path: '/people/roles', needs: 'admin', guide: 'tokens' },
-        { label: 'API tokens', path: '/people/tokens', needs: 'admin', guide: 'tokens' },
-        { label: 'Single sign-on', path: '/people/sso', needs: 'admin', guide: 'single-sign-on' },
+        { label: 'Accounts', path: '/people', needs: 'admin', guide: 'operations/accounts', key: 'p' },
+        { label: 'Groups', path: '/people/groups', needs: 'admin', guide: 'operations/accounts' },
+        { label: 'Roles', path: '/people/roles', needs: 'admin', guide: 'operations/tokens' },
+        { label: 'API tokens', path: '/people/tokens', needs: 'admin', guide: 'operations/tokens' },
+        { label: 'Single sign-on', path: '/people/sso', needs: 'admin', guide: 'operations/single-sign-on' },
       ]),
     ],
   },
@@ -122,10 +129,10 @@ export const SECTIONS: Section[] = [
 
 /** The guides of the pages that have no tab, by the first segment of their path. */
 const OTHER_GUIDES = new Map([
-  ['explain', 'explain'],
-  ['login', 'accounts'],
-  ['profile', 'accounts'],
-  ['setup', 'first-steps'],
+  ['explain', 'guides/explain'],
+  ['login', 'operations/accounts'],
+  ['profile', 'operations/accounts'],
+  ['setup', 'tutorials/first-steps'],
 ]);
 
 /** The sections and pages that the user may open. */
@@ -146,5 +153,5 @@ export function destinationOf(path: string): Destination | undefined {
 /** Where the manual describes the page at `path`. */
 export function guidePath(path: string): string {
   const guide = destinationOf(path)?.guide ?? OTHER_GUIDES.get(path.split('/')[1]);
-  return guide ? `/manual/guides/${guide}` : '/manual';
+  return guide ? `/manual/${guide}` : '/manual';
 }

@@ -1,4 +1,4 @@
-//! The encrypted form of an object or index in cold storage (`docs/formats/encrypted-object.md`).
+//! The encrypted form of an object or index in cold storage (`docs/internals/formats/encrypted-object.md`).
 //!
 //! ```text
 //! "VIGILENC" │ version u8 │ length u64 │ id of the archive key │ salt │ public recovery key │

@@ -2,7 +2,7 @@
 //!
 //! The master key is supplied in a file or an environment variable and is never written. It wraps the random data keys,
 //! one each for every class of bodies, the index and notes, which are stored wrapped in [`ring::FILE`]. Every
-//! write-once item has its own key, derived from a data key ([`cipher`]). See `docs/formats/encryption.md`.
+//! write-once item has its own key, derived from a data key ([`cipher`]). See `docs/internals/formats/encryption.md`.
 //!
 //! An attacker who can write to the disk can restore an older row or insert a plaintext body. Roots and signatures
 //! detect that, as they do without encryption.

@@ -5,8 +5,8 @@
 //! demotion or removal, data is written under a new key.
 //!
 //! A key is 32 random bytes; its id is its hash (`vigil personal key id v1`) in hexadecimal. The document `KEY-ID.NODE`
-//! holds it wrapped for that node, as `docs/formats/encrypted-object.md` specifies. The domains of the hashes are named
-//! after their first use.
+//! holds it wrapped for that node, as `docs/internals/formats/encrypted-object.md` specifies. The domains of the hashes
+//! are named after their first use.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,7 +2,7 @@
 //!
 //! A node exports every log whose bodies it holds. The table says which blocks it has, so the node keeps no position of
 //! its own, and a crash, a restored backup or a second writer cannot cause a duplicate. Any writer also erases, expires
-//! and merges the rows of all others. See `docs/adr/0029-open-files-have-no-leader.md`.
+//! and merges the rows of all others. See `docs/internals/adr/0029-open-files-have-no-leader.md`.
 
 mod backlog;
 mod cleaning;

@@ -1,4 +1,5 @@
-//! The index of an object: a signed file beside it with the object's times and terms (`docs/formats/archive.md`).
+//! The index of an object: a signed file beside it with the object's times and terms
+//! (`docs/internals/formats/archive.md`).
 //!
 //! It only ever rules an object out. Without a usable index the object is fetched, so losing one costs only time.
 //!
