@@ -95,7 +95,7 @@ fn an_edge_node_drops_only_what_a_peer_holds() {
         taken += 1;
         most = most.max(used(&dir));
     }
-    // The limit is soft (docs/gaps.md).
+    // The limit is soft (docs/operations/cluster.md).
     assert!(most < MAX / 2 * 3, "{most} bytes of {MAX}");
     let full = cluster.sites[0].client();
     wait("all is on the full node", || full.count("host:edge") == taken * BATCH);

@@ -1,6 +1,6 @@
 """Measures Vigil beside VictoriaLogs on the logs of a Kubernetes cluster, of Windows machines, or of random shapes.
 
-The exit code is 1 if an answer differs. docs/performance.md describes the method and the data folder.
+The exit code is 1 if an answer differs. docs/reference/benchmarks.md describes the method and the data folder.
 """
 
 import argparse

@@ -1,7 +1,7 @@
 //! Simulates clusters of 50, 300 and 1,000 replication state machines to measure their traffic and propagation delay.
 //!
 //! The state machines are the real ones. Their stores hold no bytes and nothing is signed, so a cluster of a thousand
-//! fits into one process. `docs/scale.md` discusses the figures.
+//! fits into one process. `docs/reference/benchmarks.md` discusses the figures.
 //!
 //! The baseline is `simulations/baseline.json`. The 1,000-node scenarios take minutes and are run manually. In
 //! a full mesh of n members, a block goes directly to about √n of them, which relay it within 250 ms. With twelve links

@@ -1,4 +1,4 @@
-//! The JSON form of a notification, for programs. Uses the same names as templates; see `docs/guides/notifications.md`.
+//! The JSON form of a notification, for programs. Uses the same names as templates; see `docs/guides/channels.md`.
 
 use serde_json::{Value, json};
 use vigil_assets::{Asset, Criticality};

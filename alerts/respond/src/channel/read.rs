@@ -223,7 +223,7 @@ mod tests {
     /// Parses the guide's examples as a node would, with variables substituted.
     #[test]
     fn the_examples_of_the_guide_are_valid() {
-        let guide = include_str!("../../../../docs/guides/notifications.md");
+        let guide = include_str!("../../../../docs/guides/channels.md");
         let guide = guide.replace("${SLACK_URL}", "https://hooks.example/x").replace("${TELEGRAM_TOKEN}", "1:a");
         let guide = guide.replace("${HOOK_SECRET}", "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=");
         let files = |path: &str| Ok(if path.ends_with("url") { "https://teams.example/x" } else { "key" }.to_owned());

@@ -8,7 +8,7 @@ use vigil_model::{IncidentId, Severity};
 
 use crate::{Notice, Status};
 
-/// All variable names, as documented in `docs/guides/notifications.md`.
+/// All variable names, as documented in `docs/guides/channels.md`.
 pub(super) const NAMES: [&str; 20] = [
     "id",
     "thread",

@@ -1,3 +1,0 @@
-start_node
-use_token
-vigil user invite ana --role operator

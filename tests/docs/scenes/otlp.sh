@@ -1,1 +1,0 @@
-# The blocks are for other programs: no node is needed.
