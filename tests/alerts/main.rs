@@ -17,6 +17,7 @@ mod mixed_cluster;
 mod mutes;
 mod operations;
 mod paging;
+mod renamed_keys;
 mod report;
 mod restricted;
 mod routing;

@@ -134,7 +134,7 @@ fn an_export_changes_nothing_where_it_came_from_and_fills_an_empty_cluster() {
 
     // Disabling a document must not bring its draft to the front.
     checkout.rename("rules/tries.yaml", "rules/disabled/tries.yaml");
-    checkout.expect(url, "apply . --yes", 0, &["disable rules/tries"]);
+    checkout.expect(url, "apply . --yes", 0, &["deactivate rules/tries"]);
     checkout.expect(url, "apply . --check", 0, &[]);
 }
 
@@ -152,7 +152,7 @@ fn edits_are_shown_and_applied_and_only_prune_deletes() {
     checkout.rename("checks/backup.yaml", "checks/disabled/backup.yaml");
     checkout.remove("policies/night.yaml");
     let before = all_stored(site);
-    let summary = "1 to update, 1 to enable, 1 to disable, 1 to delete";
+    let summary = "1 to update, 1 to activate, 1 to deactivate, 1 to delete";
     checkout.expect(url, "apply . --check", 1, &["-name: Shop\n+name: Store\n", summary]);
     checkout.expect(url, "apply .", 2, &["stdin is not a terminal"]);
     assert_eq!(all_stored(site), before);
@@ -202,7 +202,7 @@ fn a_wrong_file_directory_or_token_changes_nothing() {
         ("rules/disabled/tries.yaml", TRIES, "is the same document"),
         ("rules/linux/new.yaml", TRIES, "the only folder"),
         ("dashboard/new.yaml", "title: A", "not a shared kind"),
-        ("dashboards/disabled/new.yaml", "title: A", "cannot be disabled"),
+        ("dashboards/disabled/new.yaml", "title: A", "cannot be deactivated"),
     ] {
         checkout.write(name, text);
         checkout.expect(url, "apply . --prune --yes", 2, &[error]);

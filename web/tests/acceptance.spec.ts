@@ -61,7 +61,7 @@ test('from an empty node to a test page, a status page and a metric alert, witho
     await component.getByLabel('Name', { exact: true }).fill('Web shop');
     await component.getByLabel('Checks', { exact: true }).selectOption('shop');
     await button(page, 'Save and activate').click();
-    await expect(button(page, 'Report an incident')).toBeVisible();
+    await expect(button(page, 'Announce a disruption')).toBeVisible();
   });
 
   await test.step('a chart becomes an alert that goes to the same receiver', async () => {
@@ -74,7 +74,7 @@ test('from an empty node to a test page, a status page and a metric alert, witho
     await field(page, 'Comparison').selectOption('>');
     await field(page, 'Threshold').fill('1');
     await field(page, 'For at least').selectOption('No waiting');
-    await button(page, 'Create and enable rule').click();
+    await button(page, 'Create and activate rule').click();
     await expect(page).toHaveURL(/rules\/metrics/);
     // Metric rules are evaluated on the minute.
     await expect.poll(() => JSON.stringify(slack.posts), { timeout: 120_000 }).toContain('Memory is available');
@@ -103,7 +103,7 @@ test('from a fresh node to an incident acknowledged on another site', async ({ p
   await expect(page.getByText('Hello from curl').first()).toBeVisible();
 
   await page.getByRole('link', { name: 'Create alert' }).click();
-  await button(page, 'Create and enable rule').click();
+  await button(page, 'Create and activate rule').click();
   await expect(page.getByText('Rule created')).toBeVisible();
   await send();
   const navigation = page.getByRole('navigation', { name: 'Main' });
@@ -113,7 +113,7 @@ test('from a fresh node to an incident acknowledged on another site', async ({ p
   const incident = page.url();
 
   await navigation.getByRole('link', { name: 'Admin' }).click();
-  await page.getByRole('link', { name: 'Sites', exact: true }).click();
+  await page.getByRole('link', { name: 'Nodes', exact: true }).click();
   await button(page, 'Create invitation').click();
   await page.getByRole('dialog').locator('[type=submit]').click();
   const ticket = await code(page, 'vigil join');

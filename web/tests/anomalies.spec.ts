@@ -16,7 +16,7 @@ test('a search for anomalies becomes a rule that learns, and its incident has a 
   await page.goto(`${node.url}/rules/new?q=${encodeURIComponent(query)}`);
   await expect(page.getByLabel('Comparison')).toHaveValue('anomaly');
   await page.getByLabel('Comparison').selectOption('unusually high');
-  await page.getByRole('button', { name: 'Create and enable rule' }).click();
+  await page.getByRole('button', { name: 'Create and activate rule' }).click();
   await expect(page.getByText('Learning: 0 of 20 windows')).toBeVisible();
 
   await node.ingest(minutes((minute) => acts('web-1', 'order', minute === 39 ? 90 : 9 + (minute % 3))));
@@ -37,7 +37,7 @@ test('a rule on the mix of events reports the host that leaves its peers', async
   await page.goto(`${node.url}/rules/new?window=1m&groupBy=host`);
   await page.getByLabel('Measure').selectOption('mix');
   await page.getByLabel('Field', { exact: true }).fill('action');
-  await page.getByRole('button', { name: 'Create and enable rule' }).click();
+  await page.getByRole('button', { name: 'Create and activate rule' }).click();
   await expect(page.getByText('Learning: 0 of 3 windows')).toBeVisible();
 
   const usual = ['web-1', 'web-2', 'web-3'].flatMap((host) => acts(host, 'read', 10));

@@ -90,7 +90,7 @@ test('averages and percentiles become rules that fire, and charts mark their inc
     await page.getByLabel('Threshold').fill('2000');
     await expect(page.getByRole('slider', { name: 'Preview' })).toBeVisible();
     await screenshot(page, 'rule-figure');
-    await click(page, 'Create and enable rule');
+    await click(page, 'Create and activate rule');
     await expect(page.getByText('Earlier events do not count.')).toBeVisible();
   }
   // Their window is over, so it is judged at once. Only the percentile of billing is too high.

@@ -192,10 +192,10 @@ test('a copy is incomplete while a site is stopped, and edits on both sites are 
   await b.restart();
   await b.api('PUT', path, { dashboard: { ...dashboard, title: 'Version B' }, base });
   await a.restart();
-  await expect(page.getByText('changed on several sites at once')).toBeVisible();
+  await expect(page.getByText('changed on several nodes at once')).toBeVisible();
   await screenshot(page, 'dashboard-conflict');
   await click(page, 'Keep the version of site-a');
   await click(page.getByRole('dialog'), 'Keep');
   await expect(page.getByRole('heading', { level: 1 })).toHaveText('Version A');
-  await expect(page.getByText('changed on several sites at once')).toBeHidden();
+  await expect(page.getByText('changed on several nodes at once')).toBeHidden();
 });

@@ -34,7 +34,7 @@ test('a fleet setting is previewed, rolled out, fails on its first site and is r
   const working = 'nodes: all\nfirst: site-a\nretention: {logs: {age: 3d}}\n';
   await editor.fill(working);
   await expect(stored).toBeHidden();
-  const site = page.getByRole('combobox', { name: 'Site' });
+  const site = page.getByRole('combobox', { name: 'Node' });
   await expect(site.getByRole('option')).toHaveCount(2);
   await site.selectOption('site-a');
   await click(page, 'Dry run');
@@ -42,7 +42,7 @@ test('a fleet setting is previewed, rolled out, fails on its first site and is r
   const cells = row(page, 'Retention by class', 'Logs').getByRole('cell');
   await expect(cells).toHaveText(['3 days', /B/, /\d/, '1', '0', '1', '0']);
   await click(page, 'Save and activate');
-  await expect(page.getByText('runs on 2 of 2 sites')).toBeVisible();
+  await expect(page.getByText('runs on 2 of 2 nodes')).toBeVisible();
   await expectAccessible(page);
   await screenshot(page, 'fleet-rollout');
 
@@ -50,15 +50,15 @@ test('a fleet setting is previewed, rolled out, fails on its first site and is r
   const busyPort = new URL(a.url).host;
   await editor.fill(`${working}sources: {tills: {input: syslog, listen: ['tcp://${busyPort}']}}\n`);
   await click(page, 'Save and activate');
-  await expect(row(page, 'Rollout by site', 'site-a')).toContainText('Failed');
-  await expect(row(page, 'Rollout by site', 'site-b')).toContainText('Not applied');
+  await expect(row(page, 'Rollout by node', 'site-a')).toContainText('Failed');
+  await expect(row(page, 'Rollout by node', 'site-b')).toContainText('Not applied');
   await screenshot(page, 'fleet-failed');
   await click(page, 'Try again');
   await expect(page.getByText('Rolling out version').first()).toBeVisible();
-  await expect(row(page, 'Rollout by site', 'site-a')).toContainText('Failed');
+  await expect(row(page, 'Rollout by node', 'site-a')).toContainText('Failed');
   await click(page, 'Roll back');
   await click(dialog, 'Roll back');
-  await expect(page.getByText('runs on 2 of 2 sites')).toBeVisible();
+  await expect(page.getByText('runs on 2 of 2 nodes')).toBeVisible();
   await page.getByRole('link', { name: 'All fleet settings' }).click();
   await expect(row(page, 'Fleet settings', 'shops')).toContainText('Rolled out');
   await screenshot(page, 'fleet-list');
@@ -89,7 +89,7 @@ test('a site is invited as restricted, is granted a class and a user, and become
 
   await click(page, 'Details of site-b');
   await click(dialog, 'Change role');
-  for (const label of ['Metrics', 'Of all sites', 'site-a', 'clerk']) await dialog.getByLabel(label).click();
+  for (const label of ['Metrics', 'Of all nodes', 'site-a', 'clerk']) await dialog.getByLabel(label).click();
   await expectAccessible(page);
   await screenshot(page, 'fleet-role');
   await click(dialog, 'Save');

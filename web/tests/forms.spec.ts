@@ -115,7 +115,7 @@ test('a source, a target and retention each end with their rollout', async ({ pa
   async function rollOut(name: string) {
     await screenshot(page, `form-${name}`);
     await click(dialog, 'Save and activate');
-    await expect(dialog).toContainText('runs on 1 of 1 site');
+    await expect(dialog).toContainText('runs on 1 of 1 node');
     await click(dialog, 'Done');
   }
 

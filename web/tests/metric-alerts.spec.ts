@@ -36,7 +36,7 @@ test('a chart becomes an alert that is backtested, edited again, and fires', asy
   await screenshot(page, 'alert-new');
   await page.getByLabel('Time range').selectOption('Last 7 days');
   await expect(page.getByText('This is an estimate')).toBeVisible();
-  await page.getByRole('button', { name: 'Create and enable rule' }).click();
+  await page.getByRole('button', { name: 'Create and activate rule' }).click();
   await expect(page).toHaveURL(/rules\/metrics.a-queue-is-slow$/);
 
   await page.getByRole('tab', { name: 'YAML' }).click();
@@ -45,7 +45,7 @@ test('a chart becomes an alert that is backtested, edited again, and fires', asy
   await yaml.fill(text);
   await page.getByRole('tab', { name: 'Form' }).click();
   await page.getByLabel('Threshold').fill('800 ms');
-  await page.getByRole('button', { name: 'Save and enable' }).click();
+  await page.getByRole('button', { name: 'Save and activate' }).click();
   await expect(page.getByRole('list', { name: 'Incidents' })).toContainText('queue=mail');
   await expect
     .poll(() => node.api('GET', '/v1/rules/metrics.a-queue-is-slow'))

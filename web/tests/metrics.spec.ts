@@ -129,7 +129,7 @@ test('an imported rule raises an incident with the graph of its series', async (
   await page.getByRole('button', { name: 'Import…' }).click();
   const file = { name: 'hosts.yml', mimeType: 'text/yaml', buffer: Buffer.from(RULES) };
   await page.locator('input[accept]').setInputFiles(file);
-  await page.getByLabel('Enable the imported rules').check();
+  await page.getByLabel('Activate the imported rules').check();
   await page.getByRole('button', { name: 'Import 1 rule' }).click();
   await page.getByRole('button', { name: 'Done' }).click();
   await page.getByRole('link', { name: 'Metric rules: hosts' }).click();

@@ -5,7 +5,7 @@ const rule = (id: string, query: string) =>
   `title: Rule ${id}\nid: ${id}\nquery: ${query}\nwindow: 5m\nwhen: count >= 1\n`;
 const file = (name: string, text: string) => ({ name, mimeType: 'text/yaml', buffer: Buffer.from(text) });
 
-test('a query becomes an enabled rule, and a test event opens its incident', async ({ page, nodes }) => {
+test('a query becomes an active rule, and a test event opens its incident', async ({ page, nodes }) => {
   const node = await nodes.start();
   const event = { level: 'error', host: 'web-1', service: 'checkout', message: 'payment refused' };
   await node.ingest([event, event]);
@@ -28,7 +28,7 @@ test('a query becomes an enabled rule, and a test event opens its incident', asy
   await expectAccessible(page);
   await screenshot(page, 'rule-new');
 
-  await page.getByRole('button', { name: 'Create and enable rule' }).click();
+  await page.getByRole('button', { name: 'Create and activate rule' }).click();
   await expect(page.getByText('Earlier events do not count.')).toBeVisible();
   await screenshot(page, 'rule-waiting');
   await page.getByRole('button', { name: 'Send a test event' }).click();
@@ -43,7 +43,7 @@ test('a query becomes an enabled rule, and a test event opens its incident', asy
   await expect(page.getByRole('alert')).toContainText('Choose another title');
   await page.getByRole('tab', { name: 'YAML' }).click();
   await page.getByLabel('Rule YAML').fill(rule('by-hand', 'timeout'));
-  await page.getByRole('button', { name: 'Create and enable rule' }).click();
+  await page.getByRole('button', { name: 'Create and activate rule' }).click();
   await expect(page).toHaveURL(/rules\/by-hand$/);
 });
 
@@ -72,7 +72,7 @@ test('the editor marks errors and keeps concurrent versions', async ({ page, nod
 
   await editor.fill(rule('a', 'mine OR theirs'));
   await page.getByRole('button', { name: 'Save only' }).click();
-  await page.getByRole('button', { name: 'Enable the latest version' }).click();
+  await page.getByRole('button', { name: 'Activate the latest version' }).click();
   await expect(page.getByText('Older version', { exact: true })).toBeHidden();
   expect(await node.api('GET', '/v1/rules/a')).toMatchObject({ latest: 1, text: rule('a', 'mine OR theirs') });
 
@@ -81,7 +81,7 @@ test('the editor marks errors and keeps concurrent versions', async ({ page, nod
   await expect(page.getByText('This rule is deleted')).toBeVisible();
   await page.locator('summary').last().click();
   await page.getByRole('button', { name: 'into the editor' }).click();
-  await page.getByRole('button', { name: 'Save and enable' }).click();
+  await page.getByRole('button', { name: 'Save and activate' }).click();
   await expect.poll(() => node.api('GET', '/v1/rules/a')).toMatchObject({ state: 'active', text: rule('a', 'first') });
 });
 
@@ -96,7 +96,7 @@ test('imported rules are checked, paged, filtered and switched', async ({ page, 
     'title: Shell\nid: s\ntags: [attack.execution]\nlogsource: {product: linux}\ndetection: {k: [nc], condition: k}';
   await (await chooser).setFiles([...files, file('sigma.yml', sigma), file('bad.yml', rule('bad', 'a AND ('))]);
   await expect(page.getByRole('dialog')).toContainText('bad.yml:3');
-  await page.getByLabel('Enable the imported rules').check();
+  await page.getByLabel('Activate the imported rules').check();
   await screenshot(page, 'rules-import');
   await page.getByRole('button', { name: 'Import 55 rules' }).click();
   await expect(page.getByRole('dialog')).toContainText('Imported: 55 new');
@@ -107,12 +107,12 @@ test('imported rules are checked, paged, filtered and switched', async ({ page, 
   await page.getByRole('button', { name: 'Next' }).click();
   await expect(rows).toHaveCount(5);
   await expectAccessible(page);
-  await page.getByLabel('ATT&CK tactic').selectOption({ label: 'Execution (1 enabled)' });
+  await page.getByLabel('ATT&CK tactic').selectOption({ label: 'Execution (1 active)' });
   await expect(rows).toHaveText(['Shell']);
-  await page.getByRole('button', { name: 'Disable' }).click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Disable' }).click();
-  await page.getByRole('button', { name: 'Enable' }).click();
-  await expect(page.getByRole('heading', { name: '1 rule, 1 enabled' })).toBeVisible();
+  await page.getByRole('button', { name: 'Deactivate' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Deactivate' }).click();
+  await page.getByRole('button', { name: /^Activate/ }).click();
+  await expect(page.getByRole('heading', { name: '1 rule, 1 active' })).toBeVisible();
 
   await node.ingest([{ message: 'word7' }]);
   await expect.poll(() => node.api('GET', '/v1/incidents')).toMatchObject({ incidents: [{ rule: 'r7' }] });
@@ -121,7 +121,7 @@ test('imported rules are checked, paged, filtered and switched', async ({ page, 
   await screenshot(page, 'rules');
 });
 
-test('rules are enabled and disabled in bulk, all or none', async ({ page, nodes }) => {
+test('rules are activated and deactivated in bulk, all or none', async ({ page, nodes }) => {
   const node = await nodes.start();
   const rules = Array.from({ length: 60 }, (_, index) => ({
     name: `r${index}`,
@@ -139,14 +139,14 @@ test('rules are enabled and disabled in bulk, all or none', async ({ page, nodes
     ]);
 
   await page.goto(`${node.url}/rules`);
-  await page.getByRole('button', { name: 'Enable all 60' }).click();
-  await confirm('Enable');
-  await expect(page.getByRole('heading', { name: '60 rules, 60 enabled' })).toBeVisible();
+  await page.getByRole('button', { name: 'Activate all 60' }).click();
+  await confirm('Activate');
+  await expect(page.getByRole('heading', { name: '60 rules, 60 active' })).toBeVisible();
   await page.getByLabel('Select Rule r10').check();
   await page.getByLabel('Select Rule r11').check();
-  await page.getByRole('button', { name: 'Disable 2 selected' }).click();
-  await confirm('Disable');
-  await expect(page.getByRole('heading', { name: '60 rules, 58 enabled' })).toBeVisible();
+  await page.getByRole('button', { name: 'Deactivate 2 selected' }).click();
+  await confirm('Deactivate');
+  await expect(page.getByRole('heading', { name: '60 rules, 58 active' })).toBeVisible();
   await node.ingest([{ message: 'word10' }, { message: 'word59' }]);
   await expect.poll(() => node.api('GET', '/v1/incidents')).toMatchObject({ incidents: [{ rule: 'r59' }] });
 });

@@ -22,7 +22,7 @@ test('skip link, go-to keys and command palette work by keyboard', async ({ page
 
   await page.keyboard.type('gs');
   await expect(page.getByRole('link', { name: 'Members', exact: true })).toHaveAttribute('aria-current', 'page');
-  await expect(page.getByRole('link', { name: 'Sites', exact: true })).toHaveAttribute('aria-current', 'page');
+  await expect(page.getByRole('link', { name: 'Nodes', exact: true })).toHaveAttribute('aria-current', 'page');
   await expect(page.getByRole('main')).toBeFocused();
 
   await page.keyboard.press('Control+k');
@@ -82,7 +82,7 @@ test('the manual opens without a session, and at the part about the current page
   await page.goto(`${node.url}/login`);
   await page.getByRole('link', { name: 'Manual' }).click();
   await page.getByRole('link', { name: 'All pages of the manual' }).click();
-  await page.getByRole('link', { name: 'The web interface' }).click();
+  await page.getByRole('link', { name: 'The web interface', exact: true }).click();
   await expect(page.getByRole('img', { name: 'The search page' })).not.toHaveJSProperty('naturalWidth', 0);
 
   await open(page, '/settings/integrations');

@@ -1,4 +1,4 @@
-// The Sites pages against a cluster of three nodes, one of which is stopped.
+// The Nodes pages against a cluster of three nodes, one of which is stopped.
 import type { Page } from '@playwright/test';
 import { readFileSync } from 'node:fs';
 import { expect, expectAccessible, screenshot, test, type VigilNode } from './harness';
@@ -50,7 +50,7 @@ test('sites join by invitation and by approval, go offline and are removed', asy
   await click(dialog, 'Approve');
   await expect(page.getByText('Approved site-c')).toBeVisible();
   expect((await askToJoin(c)).state).toBe('joined');
-  await expect(page.getByText('All 3 sites are in sync')).toBeVisible();
+  await expect(page.getByText('All 3 nodes are in sync')).toBeVisible();
 
   await c.stop();
   await a.ingest([{ message: 'written while site-c is away' }]);
@@ -88,7 +88,7 @@ test('sites join by invitation and by approval, go offline and are removed', asy
   await screenshot(page, 'sites-removed');
   await page.keyboard.press('Escape');
   await expect(row(page, 'site-c')).toContainText('Removed');
-  await expect(page.getByText('All 2 sites are in sync')).toBeVisible();
+  await expect(page.getByText('All 2 nodes are in sync')).toBeVisible();
 });
 
 test.describe('storage, privacy and integrity', () => {

@@ -14,7 +14,7 @@ test('what an administrator posts appears on the public page', async ({ page, no
   await node.signIn(page);
 
   await page.goto(`${node.url}/status-pages`);
-  await page.getByRole('button', { name: 'Report an incident' }).click();
+  await page.getByRole('button', { name: 'Announce a disruption' }).click();
   await page.getByLabel('Title').fill('<b>Phones are down');
   await page.getByLabel('Message').fill('Please write to us.');
   await page.getByRole('checkbox', { name: 'Support' }).check();

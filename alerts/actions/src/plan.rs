@@ -148,7 +148,7 @@ impl FromStr for Level {
 
     fn from_str(text: &str) -> Result<Level, InvalidAction> {
         let level = Level::ALL.into_iter().find(|level| level.name() == text);
-        level.ok_or_else(|| InvalidAction::malformed(text, "a level: off, observe, simulate, approve or automatic"))
+        level.ok_or_else(|| InvalidAction::malformed(text, "a mode: off, observe, simulate, approve or automatic"))
     }
 }
 

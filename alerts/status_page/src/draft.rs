@@ -35,7 +35,7 @@ pub enum InvalidDraft {
     UnknownNotice(String),
     #[error("the page has no component `{name}`; there are: {known}")]
     UnknownComponent { name: String, known: String },
-    #[error("an incident has no window, and is investigating, identified, monitoring or resolved")]
+    #[error("a disruption has no window, and is investigating, identified, monitoring or resolved")]
     NotOfIncident,
     #[error("maintenance has a window and no impact, and is scheduled, completed or cancelled")]
     NotOfMaintenance,

@@ -9,7 +9,8 @@ use vigil_model::zone::Zone;
 
 use crate::limits::{CHECKS_MAX, COMPONENTS_MAX, NAME_CHARS_MAX, TEXT_CHARS_MAX, URL_BYTES_MAX};
 
-const FIELDS: [&str; 6] = ["title", "url", "description", "timezone", "mail", "components"];
+const FIELDS: [&str; 6] = ["title", "url", "description", "zone", "mail", "components"];
+const FORMER_ZONE: &str = "timezone";
 
 /// A status page.
 #[derive(Clone, Debug)]
@@ -52,18 +53,27 @@ fn invalid(field: &'static str, why: impl std::fmt::Display) -> InvalidPage {
     InvalidPage { field, message: format!("`{field}`: {why}") }
 }
 
+fn read_zone(content: &Value) -> Result<Zone, InvalidPage> {
+    let key = match (content.get("zone"), content.get(FORMER_ZONE)) {
+        (_, None) => "zone",
+        (None, Some(_)) => FORMER_ZONE,
+        (Some(_), Some(_)) => return Err(invalid(FORMER_ZONE, "it is the former name of `zone`; set only one")),
+    };
+    match field::<Option<String>>(content, key)? {
+        Some(name) => Zone::named(&name).map_err(|error| invalid(key, error)),
+        None => Ok(Zone::utc()),
+    }
+}
+
 impl Page {
     /// Reads the content of a document.
     pub fn from_json(content: &Value) -> Result<Page, InvalidPage> {
         let mut names = content.as_object().into_iter().flat_map(|fields| fields.keys());
-        if let Some(name) = names.find(|name| !FIELDS.contains(&name.as_str())) {
+        if let Some(name) = names.find(|name| !FIELDS.contains(&name.as_str()) && *name != FORMER_ZONE) {
             let message = format!("unknown field `{name}`; there are: {}", FIELDS.join(", "));
             return Err(InvalidPage { field: "", message });
         }
-        let zone = match field::<Option<String>>(content, "timezone")? {
-            Some(name) => Zone::named(&name).map_err(|error| invalid("timezone", error))?,
-            None => Zone::utc(),
-        };
+        let zone = read_zone(content)?;
         let page = Page {
             title: field(content, "title")?,
             url: field(content, "url")?,

@@ -142,7 +142,8 @@ pub struct Heartbeat {
 
 impl Heartbeat {
     pub(crate) fn read(options: &mut Options<'_, '_>) -> Option<Heartbeat> {
-        let zone = options.read("time_zone", Zone::named).unwrap_or_else(Zone::utc);
+        let zone_key = options.spelling("zone", "time_zone");
+        let zone = options.read(zone_key, Zone::named).unwrap_or_else(Zone::utc);
         let schedule = options.read("heartbeat", |text| Schedule::parse(text, zone))?;
         Some(Heartbeat { schedule, grace: options.duration("grace", PERIOD_MAX).unwrap_or(Duration::from_secs(300)) })
     }

@@ -57,7 +57,7 @@ struct CreateArgs {
     /// What the new node replicates
     #[arg(long, value_enum, default_value_t = Profile::Full)]
     profile: Profile,
-    /// Admit a restricted member, which cannot read other sites or change the cluster. Recommended for edge nodes
+    /// Admit a restricted member, which cannot read others' events or change the cluster. Recommended for edge nodes
     #[arg(long)]
     restricted: bool,
     /// Name of the new node [default: what it calls itself]

@@ -227,7 +227,7 @@ pub(crate) enum Command {
     Checks(checks::ChecksArgs),
     /// Check, try and edit workflows, and see their runs
     Workflows(workflows::WorkflowsArgs),
-    /// Publish status pages, and post incidents and maintenance on them
+    /// Publish status pages, and post disruptions and maintenance on them
     StatusPages(status_pages::StatusPagesArgs),
     /// Manage documents of any kind: history, changes, import and export
     Documents(documents::DocumentsArgs),

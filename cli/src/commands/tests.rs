@@ -103,3 +103,24 @@ fn the_node_is_named_by_flag_then_variable() {
         assert_eq!(url("vigil status", None), "http://127.0.0.1:8080");
     }
 }
+
+#[test]
+fn released_names_mean_the_same_as_their_successors() {
+    let renamed = [
+        ("rules import a.yml NAME", "--activate", "--enable"),
+        ("rules edit a NAME", "--activate", "--enable"),
+        ("rules NAME a", "activate", "enable"),
+        ("rules NAME a", "deactivate", "disable"),
+        ("status-pages NAME main Outage -m Sorry", "announce", "incident"),
+        ("bench NAME", "workflows", "policies"),
+        ("act plan block 192.0.2.7 NAME simulate", "--mode", "--level"),
+        ("peers role shop restricted --classes logs NAME kiosk", "--members", "--sites"),
+    ];
+    for (template, name, released) in renamed {
+        let parsed = |name: &str| {
+            let line = format!("vigil {}", template.replace("NAME", name));
+            format!("{:?}", Cli::try_parse_from(line.split(' ')).expect(&line).command)
+        };
+        assert_eq!(parsed(name), parsed(released));
+    }
+}

@@ -17,7 +17,7 @@ replicas: 3
 # Before an upgrade lowers `replicas`, a Job has the departing members hand over their events, and removes them from the
 # cluster. If that fails, so does the upgrade, and all pods and volumes stay.
 scaleDown:
-  # Turn this off while `image.tag` names release 375b0c6 or an earlier one, and run `vigil peers remove` yourself.
+  # Turn this off while `image.tag` names release 0.1.2 or an earlier one, and run `vigil peers remove` yourself.
   drain: true
   # The key in the Secret that holds a token with the admin role.
   tokenKey: token-admin
@@ -130,7 +130,7 @@ edge:
   # Edge nodes are restricted members. If you set `existingSecret`, name a second Secret here, whose key join-secret
   # has another value. Otherwise they get the first one, and join as full members.
   existingSecret: ""
-  # Set this to false while `image.tag` names release 375b0c6 or an earlier one, which cannot join in that way.
+  # Set this to false while `image.tag` names release 0.1.2 or an earlier one, which cannot join in that way.
   restricted: true
   # Holds each node's identity, its read positions and up to 3 GiB of events, in NAMESPACE/RELEASE below this path.
   hostPath: /var/lib/vigil-edge

@@ -17,7 +17,7 @@ fn plans_change_nothing_and_refusals_name_their_reason() {
     let mut scene =
         Scene::start("actions: {block: {level: automatic}}", json!({"web": {"trusted_proxies": ["127.0.0.1"]}}));
     scene.act(HOST, "plan block 192.0.2.7 --for 2h").ends(0, "This is reverted after 2h.");
-    scene.act(OFFICE, "plan block 192.0.2.7 --node web-1").ends(0, "Level      automatic");
+    scene.act(OFFICE, "plan block 192.0.2.7 --node web-1").ends(0, "Mode       automatic");
     scene.act(OFFICE, "plan block 192.0.2.7").ends(0, "no executor answers at /run/no-executor");
     scene.act(OFFICE, "plan block 127.0.0.1").ends(1, "loopback");
     scene.act(HOST, "request block 192.0.2.7 nonsense").ends(2, "nonsense");

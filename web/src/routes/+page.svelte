@@ -1,4 +1,4 @@
-<!-- The home page: what is broken, who is on call, which sites are behind, and what changed. -->
+<!-- The home page: what is broken, who is on call, which nodes are behind, and what changed. -->
 <script lang="ts">
   import { live } from '$lib/api/live.svelte';
   import Changes from '$lib/home/Changes.svelte';

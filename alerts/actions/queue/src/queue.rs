@@ -306,7 +306,7 @@ pub(crate) fn applied_ms(entry: &Entry) -> Option<i64> {
 }
 
 fn lost_to(winner: &Entry) -> String {
-    format!("the policy `{}` asks for the less intrusive action {}", winner.request().policy, short(winner.id()))
+    format!("the workflow `{}` asks for the less intrusive action {}", winner.request().policy, short(winner.id()))
 }
 
 /// Other actions are named by id, so that their targets stay in their own records.

@@ -212,8 +212,7 @@ impl<H: Host> Executor<H> {
 
     fn switched_off(&self, verb: Verb) -> Refusal {
         let host = self.host.name();
-        NotAllowed
-            .because(format!("`{verb}` is off on {host}; `actions.{verb}.level` in its executor's file allows it"))
+        NotAllowed.because(format!("`{verb}` is off on {host}; `actions.{verb}.mode` in its executor's file allows it"))
     }
 }
 

@@ -106,7 +106,8 @@ impl Targets {
 }
 
 fn rule(verb: Verb, options: &mut Options) -> Rule {
-    let level = options.read("level", str::parse).unwrap_or_default();
+    let mode_key = options.spelling("mode", "level");
+    let level = options.read(mode_key, str::parse).unwrap_or_default();
     if !verb.is_reversible() {
         return Rule { level, ..Rule::default() };
     }

@@ -68,7 +68,7 @@ actions:
         8: block: `approvals.required` is 4, but `approvals.approvers` lists 3
         9: block_domain: this format needs a `file`, and a `reload` command that makes the resolver read it
         10: actions: unknown key `isolat`; did you mean `isolate`?
-        11: kill: `level`: "yes" is not a level: off, observe, simulate, approve or automatic
+        11: kill: `level`: "yes" is not a mode: off, observe, simulate, approve or automatic
         12: quarantine: `directories` must list what is allowed
         13: program `dump`: `command`: "dump.sh" is not the absolute path of a program"#]]
     .assert_eq(&lines.join("\n"));

@@ -97,7 +97,7 @@ impl Notifier {
             }
             State::Quiet => "It was resolved automatically after a time without new evidence.".to_owned(),
             State::Withdrawn => {
-                "It is resolved: its rule was disabled, or its evidence was erased or superseded by late events."
+                "It is resolved: its rule was deactivated, or its evidence was erased or superseded by late events."
                     .to_owned()
             }
             State::Silenced { by, until } => {

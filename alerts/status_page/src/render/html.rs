@@ -31,7 +31,7 @@ pub fn page(page: &Page, view: &View) -> String {
         header(page),
         "<main>\n".to_owned(),
         banner(page, view),
-        section("Open incidents", &view.incidents, |notice| open_notice(page, notice)),
+        section("Current disruptions", &view.incidents, |notice| open_notice(page, notice)),
         section("Maintenance", &view.maintenance, |notice| open_notice(page, notice)),
         components(view),
         past(page, view),
@@ -188,7 +188,7 @@ fn updates(page: &Page, notice: &NoticeView) -> String {
 }
 
 fn past(page: &Page, view: &View) -> String {
-    let heading = "Past incidents and maintenance";
+    let heading = "Past disruptions and maintenance";
     if view.past.is_empty() {
         let text = format!("Nothing was reported in the last {HISTORY_DAYS} days.");
         return format!("<section><h2>{heading}</h2><div class=\"card\">{}</div></section>\n", muted(&text));

@@ -27,7 +27,7 @@ use crate::subject::{Attention, Facts, Subject};
 
 const NAME_BYTES_MAX: usize = 200;
 
-/// A policy with its workflow.
+/// The conditions and steps of a workflow.
 #[derive(Clone, Debug)]
 pub struct Workflow {
     /// The text that it was read from.
@@ -156,8 +156,10 @@ fn tree(text: &str, tab_width: usize) -> Result<Parsed, Vec<Fault>> {
     let mut rewritten = short_form::rewrite(text, tab_width);
     let vigil_yaml::Stream { mut documents, quoted, mut faults } = vigil_yaml::read_stream(&rewritten.yaml);
     if let Some(second) = documents.get(1) {
-        faults
-            .push(Fault { at: second.at, message: "a second document begins here; a file has one policy".to_owned() });
+        faults.push(Fault {
+            at: second.at,
+            message: "a second document begins here; a file has one workflow".to_owned(),
+        });
     }
     let mut root = documents.pop().unwrap_or(Node { at: Place { line: 1, column: 1 }, content: Content::Nothing });
     rewritten.restore_delays(&mut root);
@@ -173,7 +175,7 @@ fn tree(text: &str, tab_width: usize) -> Result<Parsed, Vec<Fault>> {
 }
 
 fn read(source: &str, parsed: &Parsed, faults: &mut Vec<Fault>) -> Option<Workflow> {
-    let mut options = Options::of(&parsed.policy, "policy", faults);
+    let mut options = Options::of(&parsed.policy, "workflow", faults);
     let name = required(&mut options, "name", |name| {
         let is_valid = (1..=NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_control);
         is_valid.then(|| name.to_owned()).ok_or(format!("expected one line of at most {NAME_BYTES_MAX} bytes"))
@@ -198,7 +200,7 @@ fn read(source: &str, parsed: &Parsed, faults: &mut Vec<Fault>) -> Option<Workfl
     let trigger = read_trigger(&mut options).unwrap_or(usual);
     let timing = Timing::default().overridden(|key| options.duration(key, Timing::MAX));
     if timing != Timing::default() && !matches!(trigger, Trigger::Thresholds) {
-        let message = "only a policy whose thresholds open incidents has `for`, `keep_firing_for` or `flap_window`";
+        let message = "only a workflow whose thresholds open incidents has `for`, `keep_firing_for` or `flap_window`";
         options.fault(options.at(), message);
     }
     let steps = read_steps(&mut options, &parsed.quoted);
@@ -220,7 +222,8 @@ fn read_trigger(options: &mut Options<'_, '_>) -> Option<Trigger> {
         ("resolved", IncidentEvent::Resolved),
     ];
     let event = choice(options, "on", &events);
-    let zone = options.read("timezone", Zone::named).unwrap_or_else(Zone::utc);
+    let zone_key = options.spelling("zone", "timezone");
+    let zone = options.read(zone_key, Zone::named).unwrap_or_else(Zone::utc);
     let schedule = options.read("schedule", |text| Schedule::parse(text, zone));
     if event.is_some() && schedule.is_some() {
         options.fault(options.at(), "set either `on` or `schedule`");

@@ -94,7 +94,8 @@ pub(super) fn read(options: &mut Options<'_, '_>, _: &Scope<'_>) -> Option<Task>
         options.fault(options.at(), "set either `node` or `sites`");
     }
     let duration = options.duration("for", DURATION_MAX);
-    let level = choice(options, "level", &LEVELS).unwrap_or(Level::Approve);
+    let mode_key = options.spelling("mode", "level");
+    let level = choice(options, mode_key, &LEVELS).unwrap_or(Level::Approve);
 
     let (verb, after_verb) = phrase?;
     let target = target.unwrap_or(after_verb);

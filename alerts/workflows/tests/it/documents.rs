@@ -86,7 +86,7 @@ fn errors_name_their_line() {
         4: condition: there is no type `threshold`; there are: metric_threshold, vql
         4: condition: `metric`: 1:11: expected `,` or `)`, found the end of the query
         6: notify: `slak` is no kind of channel; there are: webhook, slack, pagerduty, opsgenie, telegram, teams, discord, mattermost, matrix, ntfy, sms, voice, email, command
-        3: policy: `schedule`: no date matches it
+        3: workflow: `schedule`: no date matches it
         4: condition: `query`: severities cannot be compared; list them, as in `severity:in(high, critical)`
         4: condition: `query`: a condition is a filter, without pipes, subqueries and relative times; a `query` step can have those
         6: webhook: `url`: expected http:// or https:// and a host, without a template or a user before the path

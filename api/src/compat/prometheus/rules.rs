@@ -19,7 +19,7 @@ use crate::schemas::{AnyObject, json_text};
 
 pub(super) fn routes(api: &mut Routes) {
     api.get(RULES, Need::Read, rules, |op| {
-        op.id("promRules").summary("Prometheus: list the enabled metric rules");
+        op.id("promRules").summary("Prometheus: list the active metric rules");
         op.query("type").about("`alert` or `record`");
         op.query("rule_name[]").about("Only rules of this name; repeatable");
         op.query("rule_group[]").about("Only groups of this name; repeatable");

@@ -43,7 +43,7 @@ pub(super) fn routes(api: &mut Routes) {
         op.errors(&[400, 413]);
     });
     api.post("/v1/switch/rules", Need::Operate, switch_many, |op| {
-        op.id("switchRules").summary("Enable and disable many rules; nothing changes if one of them is refused");
+        op.id("switchRules").summary("Activate and deactivate many rules; nothing changes if one of them is refused");
         op.body().json::<RulesSwitch>().example(json_text!({ "enable": ["tries"], "disable": [] }));
         op.response(200).json::<RuleList>().about("The rules that the request names");
         op.errors(&[400, 404, 409]);
@@ -69,9 +69,9 @@ pub(super) fn routes(api: &mut Routes) {
         op.errors(&[400, 413]);
     });
     api.delete("/v1/rules/{rule}", Need::Operate, delete, |op| {
-        op.id("deleteRule").summary("Disable a rule and mark it as deleted; its history is kept");
+        op.id("deleteRule").summary("Deactivate a rule and mark it as deleted; its history is kept");
         op.path("rule").about("Rule id");
-        op.response(200).json::<RuleStatus>().about("The disabled rule").example(json_text!({
+        op.response(200).json::<RuleStatus>().about("The inactive rule").example(json_text!({
             "id": "tries", "title": "Somebody tries passwords", "level": "high", "tags": ["attack.t1110"],
             "state": "active", "version": "9f86d081", "active_version": "9f86d081", "latest": 1,
             "problems": [{
@@ -83,14 +83,14 @@ pub(super) fn routes(api: &mut Routes) {
         op.errors(&[404]);
     });
     api.post("/v1/rules/{rule}/enable", Need::Operate, enable, |op| {
-        op.id("enableRule").summary("Enable a version of a rule on every node");
+        op.id("enableRule").summary("Activate a version of a rule on every node");
         op.path("rule").about("Rule id");
         op.body().json::<RuleEnable>().example(json_text!({ "version": "9f86d081" }));
         op.with(rule_response);
         op.errors(&[404, 409]);
     });
     api.post("/v1/rules/{rule}/disable", Need::Operate, disable, |op| {
-        op.id("disableRule").summary("Disable a rule");
+        op.id("disableRule").summary("Deactivate a rule");
         op.path("rule").about("Rule id");
         op.with(rule_response);
         op.errors(&[404]);

@@ -76,7 +76,7 @@ pub(super) async fn confirm(
     request: Request,
 ) -> Response {
     if !is_submitted(app, request).await {
-        let text = "You will get a mail for each update of an incident or of maintenance.";
+        let text = "You will get a mail for each update of a disruption or of maintenance.";
         return ask(page, Message { heading: "Confirm your subscription", text, button: Some("Subscribe") });
     }
     match backend.confirm(token).await {

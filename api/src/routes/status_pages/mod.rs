@@ -35,7 +35,7 @@ pub(super) fn routes(api: &mut Routes) {
         op.errors(&[403]);
     });
     api.post("/v1/status-pages/{page}/updates", Need::Operate, update, |op| {
-        op.id("postStatusUpdate").summary("Announce an incident or maintenance, or update one");
+        op.id("postStatusUpdate").summary("Announce a disruption or maintenance, or update one");
         op.path("page").about("Id of the page");
         op.body().json::<StatusUpdateRequest>().example(json_text!({
             "title": "Payments fail", "text": "We are looking into it.", "components": ["Checkout"]

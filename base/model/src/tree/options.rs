@@ -62,6 +62,20 @@ impl<'t, 'f> Options<'t, 'f> {
         text
     }
 
+    /// Returns the name under which a renamed key is to be read: its former one if the section has only that.
+    pub fn spelling(&mut self, key: &'static str, former: &'static str) -> &'static str {
+        let position = |name: &str| self.entries.iter().position(|entry| entry.key == name);
+        match (position(key), position(former)) {
+            (_, None) => key,
+            (None, Some(_)) => former,
+            (Some(_), Some(duplicate)) => {
+                let at = self.entries.remove(duplicate).at;
+                self.fault(at, format_args!("`{former}` is the former name of `{key}`; set only one"));
+                key
+            }
+        }
+    }
+
     /// Takes all remaining entries. For sections whose keys are user-defined names.
     pub fn rest(&mut self) -> Vec<&'t Entry> {
         std::mem::take(&mut self.entries)

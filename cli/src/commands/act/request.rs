@@ -31,9 +31,9 @@ pub(super) struct ActionArgs {
     /// The member on whose host it runs [default: the node that is asked]
     #[arg(long, value_name = "NAME")]
     node: Option<String>,
-    /// Go no further than this level, even if the host allows more
-    #[arg(long, value_parser = ["observe", "simulate", "approve", "automatic"])]
-    level: Option<String>,
+    /// Go no further than this mode, even if the host allows more
+    #[arg(long, alias = "level", value_parser = ["observe", "simulate", "approve", "automatic"])]
+    mode: Option<String>,
     /// Why it is needed, shown to the approvers
     #[arg(short = 'm', long, value_name = "TEXT")]
     reason: Option<String>,
@@ -74,7 +74,7 @@ impl ActionArgs {
             arguments: if self.verb == Verb::Run { self.targets.split_off(1) } else { Vec::new() },
             duration: self.duration,
             node: self.node,
-            level: self.level,
+            level: self.mode,
             reason: self.reason.unwrap_or_default(),
             by: me(),
             ..common

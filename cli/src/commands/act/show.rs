@@ -124,10 +124,10 @@ pub(super) fn plan_text(plan: &Plan) -> String {
         ("Host", plan.host.clone()),
         ("Effect", plan.effects.join(" ")),
         ("Risk", format!("{}. {}", plan.risk, plan.warning)),
-        ("Level", format!("{}: {meaning}", plan.level)),
+        ("Mode", format!("{}: {meaning}", plan.level)),
         ("Approvers", approvers),
         ("Requester", request.requester.clone()),
-        ("Policy", request.policy.clone()),
+        ("Workflow", request.policy.clone()),
         ("Reason", request.reason.clone()),
     ];
     let mut text = String::new();

@@ -6,14 +6,13 @@ use clap::Args;
 use vigil_backend::{IncidentStatus, IncidentStory, Postmortem, TimelineEntryStatus};
 use vigil_client::{Exit, Failure, read_json, segment};
 use vigil_model::Timestamp;
-use vigil_model::units::count_text;
 
 use super::{about, is_uuid, phase_note, severity_paint, state_paint};
 use crate::Context;
 use crate::commands::assets;
 use crate::commands::documents::{print_text, report};
 use crate::output::table::{Cell, Table};
-use crate::output::{OutputStyle, Paint, one_line, print_json, relative_time, stdout};
+use crate::output::{OutputStyle, Paint, counted, one_line, print_json, relative_time, stdout};
 
 /// Number of evidence events listed; the others are one command away.
 const EVIDENCE_SHOWN: usize = 3;
@@ -103,7 +102,11 @@ fn facts(incident: &IncidentStatus, now: Timestamp) -> Table {
         fact(asset.kind.as_str(), &assets::summary(asset), Paint::Plain);
     }
     fact("began", &ago(&incident.from), Paint::Plain);
-    fact("last", &format!("{}, {} events in all", ago(&incident.to), count_text(incident.events)), Paint::Plain);
+    fact(
+        "last",
+        &format!("{}, {} in all", ago(&incident.to), counted(incident.events as usize, "event")),
+        Paint::Plain,
+    );
     fact("rule", if is_uuid(&incident.rule) { &incident.title } else { &incident.rule }, Paint::Plain);
     fact("policy", &incident.policies.join(", "), Paint::Plain);
     fact("expression", incident.alert.as_ref().map_or("", |alert| &alert.expr), Paint::Plain);

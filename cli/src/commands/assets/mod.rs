@@ -63,7 +63,7 @@ struct ListArgs {
     #[arg(long, value_parser = KINDS)]
     kind: Option<String>,
     /// Only assets of this criticality: low, medium, high, critical
-    #[arg(long, value_name = "LEVEL")]
+    #[arg(long)]
     criticality: Option<String>,
     /// Only assets of this owner
     #[arg(long, value_name = "NAME")]
@@ -96,7 +96,7 @@ struct SetArgs {
     #[arg(long, value_name = "NAME")]
     owner: Option<String>,
     /// low, medium, high or critical; '' removes the criticality
-    #[arg(long, value_name = "LEVEL")]
+    #[arg(long)]
     criticality: Option<String>,
     /// Tags, which replace the present ones; '' removes all
     #[arg(long = "tag", value_delimiter = ',', value_name = "TAG,…")]

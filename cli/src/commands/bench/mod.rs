@@ -58,7 +58,8 @@ enum Part {
     /// Correlations and risk scores on one thread; nothing is written
     Correlate,
     /// Conditions of workflows on one thread; nothing is written
-    Policies,
+    #[command(alias = "policies")]
+    Workflows,
     /// Sigma rules on one thread; nothing is written
     Detect {
         /// Folder of rules to use instead of generated ones
@@ -79,7 +80,7 @@ pub(crate) fn run(args: &BenchArgs) -> Result<Exit, Failure> {
         Part::Index { file } => index(&place.0, args.events, file.as_deref())?,
         Part::Parse { file, format } => parse::figures(file.as_deref().zip(*format).map(given).transpose()?),
         Part::Correlate => correlate::figures(args.events),
-        Part::Policies => policies::figures(args.events),
+        Part::Workflows => policies::figures(args.events),
         Part::Detect { rules, file } => detect::figures(rules.as_deref(), file.as_deref())?,
     };
     let mut out = stdout();

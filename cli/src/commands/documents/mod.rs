@@ -27,7 +27,7 @@ use crate::args::template;
         vigil documents dashboards export > dashboards.yaml\n  \
         vigil documents rules diff tries\n  \
         vigil documents rules rollback tries 4f2a\n",
-    after_help = "A document saved on one node replicates to all. Edits made on disconnected sites are merged unless \
+    after_help = "A document saved on one node replicates to all. Edits made on disconnected nodes are merged unless \
         they change the same value.",
     help_template = template()
 )]

@@ -15,13 +15,12 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use vigil_client::{Exit, Failure};
-use vigil_model::units::count_text;
 
 use crate::args::query::QuerySelection;
 use crate::args::template;
 use crate::commands::query::Pages;
-use crate::output::Paint;
 use crate::output::missing_data::MissingData;
+use crate::output::{Paint, counted};
 use crate::{Context, interrupt};
 use progress::Progress;
 use spool::Spool;
@@ -139,7 +138,12 @@ fn write(context: &Context, args: &ExportArgs, format: Format, part: &Path, rows
     std::fs::rename(part, &args.file).map_err(|error| cannot(&args.file, &error))?;
     let style = &context.style;
     let columns = if args.fixed_schema { vigil_lake_parquet::COLUMNS } else { columns.len() };
-    style.note(&format!("{} rows, {columns} columns in {}", count_text(count), args.file.display()));
+    style.note(&format!(
+        "{}, {} in {}",
+        counted(count as usize, "row"),
+        counted(columns, "column"),
+        args.file.display()
+    ));
     doubts.iter().chain(&remarks).for_each(|note| style.note(&style.paint_error(Paint::Yellow, note)));
     Ok(if doubts.is_empty() { Exit::Ok } else { lacking })
 }

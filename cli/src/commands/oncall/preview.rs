@@ -29,7 +29,7 @@ pub(super) struct PreviewArgs {
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
     /// Severity of the incident [default: high]
-    #[arg(long, value_name = "LEVEL")]
+    #[arg(long)]
     severity: Option<String>,
     /// Time of the first page [default: now]
     #[arg(long, allow_hyphen_values = true, value_name = "TIME")]

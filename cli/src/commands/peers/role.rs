@@ -15,7 +15,7 @@ use crate::prompt::confirm;
 #[command(
     before_help = "Examples:\n  \
         vigil peers role shop-1 restricted --users ana,ben\n  \
-        vigil peers role shop-1 restricted --classes logs,metrics --sites shop-2\n  \
+        vigil peers role shop-1 restricted --classes logs,metrics --members shop-2\n  \
         vigil peers role shop-1 full\n",
     help_template = template()
 )]
@@ -32,8 +32,8 @@ pub(super) struct RoleArgs {
     #[arg(long, value_delimiter = ',', value_name = "CLASS,…")]
     classes: Vec<String>,
     /// Limit --classes to the events of these members [default: all members]
-    #[arg(long, value_delimiter = ',', value_name = "PEER,…", requires = "classes")]
-    sites: Option<Vec<String>>,
+    #[arg(long, alias = "sites", value_delimiter = ',', value_name = "PEER,…", requires = "classes")]
+    members: Option<Vec<String>>,
     /// Do not ask for confirmation
     #[arg(short, long)]
     yes: bool,
@@ -48,7 +48,7 @@ enum Role {
 }
 
 pub(super) fn run(context: &Context, client: &Client, args: RoleArgs) -> Result<Exit, Failure> {
-    let RoleArgs { peer, role, users, classes, sites, yes } = args;
+    let RoleArgs { peer, role, users, classes, members, yes } = args;
     let before = find(fetch(client)?, &peer)?;
     let (role, consequence) = match role {
         Role::Full => (MemberRoleName::Full, "It can then read all events and accounts, and control the cluster."),
@@ -57,7 +57,7 @@ pub(super) fn run(context: &Context, client: &Client, args: RoleArgs) -> Result<
     if role != before.role {
         confirm(&format!("Make {} a {role} member? {consequence}", before.name), yes)?;
     }
-    let request = MemberRoleRequest { role, grants: RequestedGrants { classes, sites, users } };
+    let request = MemberRoleRequest { role, grants: RequestedGrants { classes, sites: members, users } };
     let answer = client.put(&path(&before.node, "/role"), &request)?;
     let after: PeerStatus = read_json(&answer)?;
     let mut sentence = format!("{} is a {} member", after.name, after.role);

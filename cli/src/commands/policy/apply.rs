@@ -24,9 +24,9 @@ const TIME_LIMIT: Duration = Duration::from_secs(600);
 #[derive(Debug, Args)]
 #[command(
     before_help = "Examples:\n  \
-        vigil apply policy                 show the diff and ask\n  \
-        vigil apply policy --prune --yes   also delete what has no file\n  \
-        vigil apply policy --check         exit with 1 if anything differs\n",
+        vigil apply config                 show the diff and ask\n  \
+        vigil apply config --prune --yes   also delete what has no file\n  \
+        vigil apply config --check         exit with 1 if anything differs\n",
     after_help = "The directory has KIND/ID.yaml and KIND/disabled/ID.yaml, as `vigil export-config` writes them. If a \
         file is invalid, nothing is changed.",
     help_template = template()

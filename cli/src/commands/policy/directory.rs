@@ -139,7 +139,7 @@ enum Misplaced {
     UnknownKind,
     #[error("the only folder inside that of a kind is `disabled`")]
     Nested,
-    #[error("{0} cannot be disabled")]
+    #[error("{0} cannot be deactivated")]
     AlwaysInForce(&'static str),
     #[error("the file's name is the document's id, which has 1 to 128 ASCII letters, digits, `-`, `_` or `.`")]
     Name,

@@ -19,8 +19,8 @@ use crate::output::print_json;
 /// Arguments of `vigil export-config`.
 #[derive(Debug, Args)]
 #[command(
-    before_help = "Examples:\n  vigil export-config policy\n  vigil export-config policy --kind rules,dashboards\n",
-    after_help = "Writes the version in force of each document to KIND/ID.yaml, and disabled documents to \
+    before_help = "Examples:\n  vigil export-config config\n  vigil export-config config --kind rules,dashboards\n",
+    after_help = "Writes the version in force of each document to KIND/ID.yaml, and inactive documents to \
         KIND/disabled/ID.yaml. A later export overwrites the files that differ and removes those without a document, \
         so commit your edits first.",
     help_template = template()

@@ -19,6 +19,15 @@ pub(super) enum Action {
 impl Action {
     pub(super) fn verb(self) -> &'static str {
         match self {
+            Action::Enable => "activate",
+            Action::Disable => "deactivate",
+            Action::Create | Action::Update | Action::Delete => self.json_name(),
+        }
+    }
+
+    /// Returns its released name, which scripts read.
+    pub(super) fn json_name(self) -> &'static str {
+        match self {
             Action::Create => "create",
             Action::Update => "update",
             Action::Enable => "enable",

@@ -32,7 +32,7 @@ pub(super) fn as_json(plans: &[Plan], warnings: &[String]) -> String {
         json!({
             "kind": plan.kind.name,
             "id": change.id,
-            "action": change.action.verb(),
+            "action": change.action.json_name(),
             "disabled": change.wanted.as_ref().map(|wanted| wanted.is_disabled),
             "diff": diff(change),
         })
@@ -54,9 +54,9 @@ fn state_note(change: &Change) -> &'static str {
     let was_disabled = change.stored.as_ref().is_some_and(|stored| stored.is_disabled());
     let is_disabled = change.wanted.as_ref().is_some_and(|wanted| wanted.is_disabled);
     match (change.action, was_disabled, is_disabled) {
-        (Action::Update, false, true) => " and disable it",
-        (Action::Update, true, false) => " and enable it",
-        (Action::Create | Action::Update, _, true) => " (disabled)",
+        (Action::Update, false, true) => " and deactivate it",
+        (Action::Update, true, false) => " and activate it",
+        (Action::Create | Action::Update, _, true) => " (inactive)",
         _ => "",
     }
 }

@@ -1,6 +1,6 @@
-//! `vigil rules coverage`: reports which enabled rules cannot fire on the stored data, and why.
+//! `vigil rules coverage`: reports which active rules cannot fire on the stored data, and why.
 //!
-//! It only runs queries, so it covers the events of all nodes, including those from before a rule was enabled.
+//! It only runs queries, so it covers the events of all nodes, including those from before a rule was activated.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -160,9 +160,7 @@ pub(super) fn run(context: &Context, args: &CoverageArgs) -> Result<Exit, Failur
         table.print(&context.style)?;
     }
     let [total, count, partly] = [total, silent, partly].map(|count| count_text(count as u64));
-    context
-        .style
-        .note(&format!("{count} of {total} enabled rules cannot fire; {partly} more lack some fields (--all)"));
+    context.style.note(&format!("{count} of {total} active rules cannot fire; {partly} more lack some fields (--all)"));
     if !survey.complete {
         context.style.note(&context.style.paint_error(Paint::Yellow, "incomplete: some events could not be searched"));
         return Ok(Exit::Partial);

@@ -20,8 +20,8 @@ pub(super) struct EditArgs {
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
     /// Activate the new version
-    #[arg(long)]
-    enable: bool,
+    #[arg(long, alias = "enable")]
+    activate: bool,
 }
 
 /// Runs `vigil rules edit`.
@@ -57,7 +57,7 @@ fn store(
     }
     let base = seen.versions.iter().filter(|version| version.latest).map(|version| version.version.clone()).collect();
     let rules = vec![RuleText { name: args.rule.clone(), text, base: Some(base) }];
-    let bytes = client.post_json("/v1/rules", &[], &RulesRequest { rules, activate: args.enable })?;
+    let bytes = client.post_json("/v1/rules", &[], &RulesRequest { rules, activate: args.activate })?;
     let response: RulesStored = read_json(&bytes)?;
     match context.style.json {
         true => print_json(&bytes)?,
@@ -68,7 +68,7 @@ fn store(
     }
     let Some(stored) = response.stored.first() else { return Ok(Exit::No) };
     let next =
-        if args.enable { "in force".to_owned() } else { format!("not in force: vigil rules enable {}", stored.id) };
+        if args.activate { "in force".to_owned() } else { format!("not in force: vigil rules activate {}", stored.id) };
     context.style.note(&format!("`{}` is {}: version {}, {next}", stored.id, stored.outcome, short(&stored.version)));
     Ok(Exit::Ok)
 }

@@ -46,7 +46,7 @@ pub(super) fn run(context: &Context) -> Result<Exit, Failure> {
     if context.style.json {
         print_json(&bytes)?;
     } else if groups.is_empty() {
-        context.style.note("no metric rules are enabled; store some: vigil rules import FILE --enable");
+        context.style.note("no metric rules are active; store some: vigil rules import FILE --activate");
     } else {
         let mut out = stdout();
         out.write_all(table(&groups).render(&context.style.uncut()).0.as_bytes())?;

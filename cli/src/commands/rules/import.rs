@@ -23,8 +23,8 @@ pub(super) struct ImportArgs {
     #[arg(required = true, value_name = "FILE|DIR")]
     paths: Vec<PathBuf>,
     /// Activate all stored rules at once; returns when the node applies them
-    #[arg(long)]
-    enable: bool,
+    #[arg(long, alias = "enable")]
+    activate: bool,
 }
 
 /// Runs `vigil rules import`.
@@ -37,7 +37,7 @@ pub(super) fn run(context: &Context, args: &ImportArgs) -> Result<Exit, Failure>
     rules.extend(alone);
     let mut response = RulesStored::default();
     if !rules.is_empty() {
-        response = read_json(&client.post_json("/v1/rules", &[], &RulesRequest { rules, activate: args.enable })?)?;
+        response = read_json(&client.post_json("/v1/rules", &[], &RulesRequest { rules, activate: args.activate })?)?;
     }
     response.refused.splice(..0, refused);
     finish(context, &response)

@@ -51,7 +51,7 @@ pub(super) fn list(context: &Context, args: &ListArgs) -> Result<Exit, Failure> 
 }
 
 fn table(rules: &[&RuleStatus], style: &OutputStyle) -> String {
-    let mut table = Table::new(["ID", "STATE", "LEVEL", "TITLE", "NOTE"]);
+    let mut table = Table::new(["ID", "STATE", "SEVERITY", "TITLE", "NOTE"]);
     for rule in rules {
         let state = match rule.state {
             RuleState::Active => Paint::Green,
@@ -79,7 +79,7 @@ fn note(rule: &RuleStatus) -> String {
     }
     let newer = rule.active_version.is_some() && rule.active_version != rule.version;
     if newer {
-        return "edited since it was enabled".to_owned();
+        return "edited since it was activated".to_owned();
     }
     rule.learning.as_ref().map(|progress| format!("learning: {progress}")).unwrap_or_default()
 }
@@ -119,7 +119,7 @@ fn story(details: &RuleDetails, style: &OutputStyle) -> String {
     text.push_str(&table.render(style).0);
     for activation in &details.activations {
         let what =
-            activation.version.as_deref().map_or("switched off".to_owned(), |it| format!("enabled {}", short(it)));
+            activation.version.as_deref().map_or("deactivated".to_owned(), |it| format!("activated {}", short(it)));
         text.push_str(&format!("{} {what} on {}\n", activation.at, activation.by));
     }
     let latest = details.versions.iter().filter(|version| version.latest && !version.text.is_empty());
@@ -171,10 +171,10 @@ mod tests {
             RuleStatus { active_version: Some("a".into()), version: Some("b".into()), ..status("b", "active", 1) };
         let rules = [status("a", "off", 2), newer, status("c", "off", 1)];
         expect![[r#"
-            ID  STATE   LEVEL  TITLE                     NOTE
-            a   off     high   Somebody tries passwords  conflict: 2 texts, edit the rule to resolve it
-            b   active  high   Somebody tries passwords  edited since it was enabled
-            c   off     high   Somebody tries passwords
+            ID  STATE   SEVERITY  TITLE                     NOTE
+            a   off     high      Somebody tries passwords  conflict: 2 texts, edit the rule to resolve it
+            b   active  high      Somebody tries passwords  edited since it was activated
+            c   off     high      Somebody tries passwords
         "#]]
         .assert_eq(&table(&rules.iter().collect::<Vec<_>>(), &OutputStyle::default()));
     }
@@ -209,7 +209,7 @@ mod tests {
             aaaaaaaaaa  2026-01-31T12:00:00Z  site-a              in force
             bbbbbbbbbb  2026-01-31T12:00:00Z  site-a  aaaaaaaaaa  latest
             cccccccccc  2026-01-31T12:00:00Z  site-a  aaaaaaaaaa  latest
-            2026-01-31T12:00:01Z enabled aaaaaaaaaa on site-b
+            2026-01-31T12:00:01Z activated aaaaaaaaaa on site-b
 
             # bbbbbbbbbb
             id: tries

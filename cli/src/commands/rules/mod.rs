@@ -1,9 +1,9 @@
 //! `vigil rules`: manages the rules that every node applies to the events it ingests, and to metrics.
 
+mod activate;
 mod backtest;
 mod coverage;
 mod edit;
-mod enable;
 mod event_case;
 mod explain;
 mod health;
@@ -30,13 +30,13 @@ use crate::args::template;
         vigil rules lint rules/                                   without a node\n  \
         vigil rules test tries.yml --events auth.log              without a node\n  \
         vigil rules backtest tries.yml                            what it would have found in 7 days\n  \
-        vigil rules import sigma/rules --enable\n  \
+        vigil rules import sigma/rules --activate\n  \
         vigil rules list\n  \
         vigil rules coverage                                      which rules see no events, and why\n  \
-        vigil rules edit tries --enable\n  \
-        vigil rules disable tries\n",
+        vigil rules edit tries --activate\n  \
+        vigil rules deactivate tries\n",
     after_help = "A rule is a YAML document in Sigma's or Vigil's own format, or a rule file of Prometheus. A rule stored on one node \
-        replicates to all; it has no effect until a version of it is enabled.",
+        replicates to all; it has no effect until a version of it is activated.",
     help_template = template()
 )]
 pub(crate) struct RulesArgs {
@@ -58,24 +58,26 @@ enum RulesCommand {
     Explain(explain::ExplainArgs),
     /// Show what a rule would have found in the stored events
     Backtest(backtest::BacktestArgs),
-    /// Show which enabled rules cannot fire on the stored events, and why
+    /// Show which active rules cannot fire on the stored events, and why
     Coverage(coverage::CoverageArgs),
     /// Show the last evaluation of each metric rule on this node, and the rules that fail, lack data or are late
     Health,
     /// Store rules from files, directories or tar archives; invalid ones are reported and skipped
     Import(import::ImportArgs),
     /// Activate a version of a rule on every node
-    Enable(enable::EnableArgs),
+    #[command(alias = "enable")]
+    Activate(activate::ActivateArgs),
     /// Deactivate a rule; its text is kept
-    Disable {
+    #[command(alias = "disable")]
+    Deactivate {
         /// Ids of the rules
         #[arg(required = true, value_name = "RULE")]
         rules: Vec<String>,
     },
     /// Edit a rule in an editor, or replace its text from a file
     Edit(edit::EditArgs),
-    /// Disable and delete a rule; its history stays in the log
-    Delete(enable::DeleteArgs),
+    /// Deactivate and delete a rule; its history stays in the log
+    Delete(activate::DeleteArgs),
 }
 
 /// Runs the subcommand.
@@ -90,9 +92,9 @@ pub(crate) fn run(context: &Context, args: RulesArgs) -> Result<Exit, Failure> {
         RulesCommand::Coverage(args) => coverage::run(context, &args),
         RulesCommand::Health => health::run(context),
         RulesCommand::Import(args) => import::run(context, &args),
-        RulesCommand::Enable(args) => enable::enable(context, &args),
-        RulesCommand::Disable { rules } => enable::disable(context, &rules),
+        RulesCommand::Activate(args) => activate::activate(context, &args),
+        RulesCommand::Deactivate { rules } => activate::deactivate(context, &rules),
         RulesCommand::Edit(args) => edit::run(context, &args),
-        RulesCommand::Delete(args) => enable::delete(context, &args),
+        RulesCommand::Delete(args) => activate::delete(context, &args),
     }
 }

@@ -19,7 +19,7 @@ const PAGES: &str = "/v1/status-pages";
     before_help = "Examples:\n  \
         vigil status-pages                                    the published ones, and their problems\n  \
         vigil status-pages save main status.yaml --activate   publishes a page\n  \
-        vigil status-pages incident main 'Payments fail' -c Checkout -m 'We are looking into it.'\n  \
+        vigil status-pages announce main 'Payments fail' -c Checkout -m 'We are looking into it.'\n  \
         vigil status-pages update main 4f2a --stage resolved -m 'Payments work again.'\n  \
         vigil status-pages maintenance main 'Database upgrade' --from now+2d --for 1h -m 'Orders pause.'\n",
     after_help = "Titles and messages are public. A notice is given by a prefix of its id.",
@@ -37,11 +37,12 @@ enum StatusPagesCommand {
         /// Id of the page
         page: String,
     },
-    /// Announce an incident; prints the id of the notice
-    Incident(post::IncidentArgs),
+    /// Announce a disruption; prints the id of the notice
+    #[command(alias = "incident")]
+    Announce(post::AnnounceArgs),
     /// Announce maintenance, during which the checks of its components open no incident
     Maintenance(post::MaintenanceArgs),
-    /// Add an update to an incident or to maintenance
+    /// Add an update to a notice
     Update(post::UpdateArgs),
     /// Erase a notice with all its updates
     Retract {
@@ -71,7 +72,7 @@ pub(crate) fn run(context: &Context, args: StatusPagesArgs) -> Result<Exit, Fail
     let Some(command) = args.command else { return show::overview(context) };
     match command {
         StatusPagesCommand::Show { page } => show::page(context, &page),
-        StatusPagesCommand::Incident(args) => post::incident(context, args),
+        StatusPagesCommand::Announce(args) => post::announce(context, args),
         StatusPagesCommand::Maintenance(args) => post::maintenance(context, args),
         StatusPagesCommand::Update(args) => post::update(context, args),
         StatusPagesCommand::Retract { page, notice } => {

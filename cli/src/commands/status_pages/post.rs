@@ -1,4 +1,4 @@
-//! Posts incidents, maintenance and their updates.
+//! Posts disruptions, maintenance and their updates.
 
 use std::time::Duration;
 
@@ -34,9 +34,9 @@ struct PostArgs {
     no_mail: bool,
 }
 
-/// Arguments of `vigil status-pages incident`.
+/// Arguments of `vigil status-pages announce`.
 #[derive(Debug, Args)]
-pub(super) struct IncidentArgs {
+pub(super) struct AnnounceArgs {
     /// Id of the page
     page: String,
     /// What is wrong, in a few words
@@ -83,7 +83,7 @@ pub(super) struct UpdateArgs {
     /// How far the work has come; the last three are for maintenance
     #[arg(long, value_parser = one_of::<Stage>(&STAGES))]
     stage: Option<Stage>,
-    /// How badly an incident affects the components
+    /// How badly a disruption affects the components
     #[arg(long, value_parser = one_of::<Impact>(&IMPACTS))]
     impact: Option<Impact>,
     /// A new title
@@ -117,7 +117,7 @@ impl PostArgs {
     }
 }
 
-pub(super) fn incident(context: &Context, args: IncidentArgs) -> Result<Exit, Failure> {
+pub(super) fn announce(context: &Context, args: AnnounceArgs) -> Result<Exit, Failure> {
     let request = StatusUpdateRequest {
         title: Some(args.title),
         impact: Some(args.impact),

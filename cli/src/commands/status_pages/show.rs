@@ -22,7 +22,7 @@ pub(super) fn overview(context: &Context) -> Result<Exit, Failure> {
             context.style.note("no status page is published; add one: vigil status-pages save ID FILE --activate");
             return Ok(());
         }
-        let mut table = Table::new(["ID", "STATE", "INCIDENTS", "SUBSCRIBERS", "URL"]);
+        let mut table = Table::new(["ID", "STATE", "DISRUPTIONS", "SUBSCRIBERS", "URL"]);
         for page in &list.pages {
             table.push(vec![
                 Cell::text(&page.id),

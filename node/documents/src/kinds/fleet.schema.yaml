@@ -26,10 +26,10 @@ properties:
     x-empty: all
     examples: [{names: [berlin]}]
     properties:
-      names: {title: Sites, type: array, items: {type: string}, x-pick: sites, x-unset: All sites}
+      names: {title: Nodes, type: array, items: {type: string}, x-pick: sites, x-unset: All nodes}
       roles: {title: Only with these roles, type: array, items: {type: string, enum: [full, restricted, edge]}, x-advanced: true}
       labels: {title: Only with these labels, $ref: "#/$defs/labels"}
-  first: {title: Site that tries changes first, type: string, examples: [berlin], x-pick: sites, x-unset: Automatic, x-advanced: true}
+  first: {title: Node that tries changes first, type: string, examples: [berlin], x-pick: sites, x-unset: Automatic, x-advanced: true}
   pipeline: {description: The stages that events pass.}
   formats: {description: Log formats for the sources of this document.}
 $defs:
@@ -68,7 +68,7 @@ $defs:
           input: {const: host}
           collect:
             title: Collect
-            description: A site collects more than metrics only if its own file allows that.
+            description: A node collects more than metrics only if its own file allows that.
             type: array
             items: {type: string, enum: [metrics, processes, ports, connections, files, logins]}
           interval: {title: Interval, type: string, default: 15s, x-advanced: true}

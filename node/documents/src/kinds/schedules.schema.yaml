@@ -58,4 +58,4 @@ $defs:
       until: {title: Ends, type: string, format: local-date-time, examples: ["2036-01-07T09:00"], x-advanced: true}
       anchor: {title: Count turns from, type: string, format: local-date-time, examples: ["2026-01-05T09:00"], x-advanced: true}
       zone: {title: Own time zone, type: string, examples: [Asia/Tokyo], x-pick: zones, x-advanced: true}
-      level: {title: Level, description: Rotations of one level are on call together., type: integer, examples: [1], x-advanced: true}
+      level: {title: Rank, description: Rotations of one rank are on call together., type: integer, examples: [1], x-advanced: true}

@@ -218,7 +218,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     runners.push((&kinds::fleet::KIND, Arc::new(fleet::Validator(document_log.clone()))));
     let models = Models::new(foundation, document_log.clone(), parts.cipher.clone());
     runners.push((&kinds::models::KIND, models.clone()));
-    let documents = Documents::new(document_log.clone(), erasable, runners);
+    let documents = Documents::new(document_log.clone(), erasable, foundation.rows.clone(), runners);
     let fleet = FleetService::new(foundation, document_log, documents.clone(), retention.clone());
     let web = Web::new(foundation, queries, alert_state.clone(), evidence.clone());
 

@@ -9,8 +9,8 @@
     Effect: plan.effects.join(' '),
     Host: plan.host,
     Risk: `${capitalize(plan.risk)}. ${plan.warning}`,
-    Level: capitalize(plan.level),
-    'Requested by': plan.request.policy ? `The policy ${plan.request.policy}` : plan.request.requester,
+    Mode: capitalize(plan.level),
+    'Requested by': plan.request.policy ? `The workflow ${plan.request.policy}` : plan.request.requester,
     Reason: plan.request.reason,
     Approvers: plan.approvers.length ? `${plan.approvals_required} of ${plan.approvers.join(', ')}` : 'Nobody',
   });

@@ -64,7 +64,7 @@
       mono
     />{/if}
   {#if verb?.lasts}<Field label="Duration (optional)" bind:value={form.duration} hint="Such as 30m or 2h." />{/if}
-  <Field label="Site" bind:value={form.node} required />
+  <Field label="Node" bind:value={form.node} required />
   <Field label="Reason (optional)" bind:value={form.reason} />
   <div role="status">
     {#if preview}<PlanFacts plan={preview.plan} />{/if}

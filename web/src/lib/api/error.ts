@@ -44,7 +44,7 @@ export async function errorFromResponse(response: Response): Promise<ApiError> {
 }
 
 export function unreachable(): ApiError {
-  const hint = 'Check your connection, or open the page of another site.';
+  const hint = 'Check your connection, or open the page of another node.';
   return new ApiError(0, { code: 'node_unreachable', message: 'The node cannot be reached', hint });
 }
 

@@ -47,7 +47,7 @@
 
   async function remove(asset: Asset) {
     open = false;
-    const message = 'It is deleted on every site, and its incidents no longer go to its owner.';
+    const message = 'It is deleted on every node, and its incidents no longer go to its owner.';
     if (!(await confirm({ title: `Delete ${asset.name}?`, message, action: 'Delete', danger: true }))) return;
     await deleteAsset(asset).then(() => toast(`Deleted ${asset.name}`), toast.error);
     onchange();

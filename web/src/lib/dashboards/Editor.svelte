@@ -79,7 +79,7 @@
     await saveDashboard(id, draft, mode === 'overwrite' ? await latestBase(id) : base);
     const needsUpgrade = target && draft.version > dashboard.version;
     toast(
-      `Dashboard saved${needsUpgrade ? '. A site with an older version of Vigil needs an upgrade to show it.' : ''}`,
+      `Dashboard saved${needsUpgrade ? '. A node with an older version of Vigil needs an upgrade to show it.' : ''}`,
     );
     finish(id);
   });

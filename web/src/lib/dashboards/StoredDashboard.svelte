@@ -36,7 +36,7 @@
   }
 
   async function remove(current: Stored) {
-    const message = 'It is deleted on every site. Its versions are kept.';
+    const message = 'It is deleted on every node. Its versions are kept.';
     if (!(await confirm({ title: `Delete ${current.title}?`, message, action: 'Delete', danger: true }))) return;
     await deleteDashboard(current);
     toast('Dashboard deleted');
@@ -44,7 +44,7 @@
   }
 
   async function keep(current: Stored, version: unknown) {
-    const message = 'Where the versions contradict each other, the others are discarded on every site.';
+    const message = 'Where the versions contradict each other, the others are discarded on every node.';
     if (!(await confirm({ title: 'Keep this version?', message, action: 'Keep' }))) return;
     await saveDashboard(id, version, current.base);
     await stored.reload();
@@ -76,7 +76,7 @@
     <ErrorMessage error={stored.error} retry={stored.reload} />
     {#if current.conflicts.length > 0}
       <Notice tone="warn">
-        <p>This dashboard was changed on several sites at once. The first of these versions is shown.</p>
+        <p>This dashboard was changed on several nodes at once. The first of these versions is shown.</p>
         {#each [current, ...current.conflicts] as { by, edited, dashboard }, index (index)}
           <div class="row">
             <span>{dashboard ? 'Saved' : 'Deleted'} on {by} at <Time value={edited} zoned /></span>
@@ -92,7 +92,7 @@
   </Viewer>
 {:else if stored.error?.status === 404}
   <Page title="Dashboard not found">
-    <Empty title="There is no such dashboard on this site">
+    <Empty title="There is no such dashboard on this node">
       It was deleted, or has not been replicated here yet. <a href={href('/dashboards')}>Show all dashboards</a>
     </Empty>
   </Page>

@@ -78,7 +78,7 @@ const TROUBLE = 'event.kind:=alert -event.action:="rule.match"';
 const vigil: Dashboard = {
   version: 1,
   title: 'Vigil health',
-  description: 'Vigil itself, across all sites: ingest, restarts, cluster problems, detections and access.',
+  description: 'Vigil itself, across all nodes: ingest, restarts, cluster problems, detections and access.',
   from: '-24h',
   variables: [],
   panels: [

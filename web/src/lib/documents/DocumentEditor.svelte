@@ -99,14 +99,14 @@
   const consequence = $derived(CONSEQUENCES[kind.name] ?? '');
 
   async function deactivate() {
-    const message = `It has no effect on any site until it is activated again. ${consequence}`;
+    const message = `It has no effect on any node until it is activated again. ${consequence}`;
     if (await confirm({ title: `Deactivate ${id}?`, message, action: 'Deactivate', danger: true })) {
       await switchTo('deactivate', 'Deactivated');
     }
   }
 
   async function remove(current: documents.Summary) {
-    const message = `It is deleted on every site. ${consequence}`;
+    const message = `It is deleted on every node. ${consequence}`;
     const question = { title: `Delete ${id}?`, message, action: 'Delete' };
     if (!(await confirm({ ...question, danger: true }))) return;
     if (!(await change.run(() => documents.deleteDocument(kind.name, current), 'Deleted'))) return;
@@ -124,7 +124,7 @@
     {#if details?.conflicts.length}
       <Notice tone="warn">
         <p>
-          Several sites changed {details.conflicts.join(', ')} at once. The editor has the value from {details.by}. Save
+          Several nodes changed {details.conflicts.join(', ')} at once. The editor has the value from {details.by}. Save
           to resolve the conflict.
         </p>
         {#each details.alternatives as other (other.version)}

@@ -34,7 +34,7 @@
     {:else if lookup.data?.complete}
       <p class="muted">This {subject.kind} has no owner yet.</p>
     {:else}
-      <p class="muted">The owner is not known, because this site cannot read all assets yet.</p>
+      <p class="muted">The owner is not known, because this node cannot read all assets yet.</p>
     {/if}
   </Loaded>
 </Card>

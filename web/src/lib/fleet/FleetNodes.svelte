@@ -21,7 +21,7 @@
     {#snippet children({ nodes })}
       <Table
         label="Fleet"
-        columns={['Site', 'Role', 'Version', 'Health', 'Active configuration', 'Drift']}
+        columns={['Node', 'Role', 'Version', 'Health', 'Active configuration', 'Drift']}
         rows={nodes}
         key={(node) => node.node}
         hasDetail={(node) => node.problems.length + node.drift.length > 0}

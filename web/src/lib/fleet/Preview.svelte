@@ -47,7 +47,7 @@
   {#if preview.result}
     {@const { nodes, events, rejected, more } = preview.result}
     <Notice tone={nodes.length ? 'info' : 'warn'}>
-      This setting applies to {nodes.join(', ') || 'no site'}. What a site's own file or another setting overrides is
+      This setting applies to {nodes.join(', ') || 'no node'}. What a node's own file or another setting overrides is
       not shown.
     </Notice>
     {#each rejected as { line, reason }, index (index)}<Status tone="bad">

@@ -1,4 +1,4 @@
-<!-- Shows what a site would delete under the retention rules of an unsaved fleet setting. -->
+<!-- Shows what a node would delete under the retention rules of an unsaved fleet setting. -->
 <script lang="ts">
   import { api } from '$lib/api';
   import { resource } from '$lib/api/resource.svelte';
@@ -29,11 +29,11 @@
 </script>
 
 <Card title="Dry run of retention">
-  {#if group.error}<p class="note">The sites of this text are not known, so all are offered.</p>
-  {:else if group.data?.nodes.length === 0}<p class="note">This text selects no site.</p>{/if}
+  {#if group.error}<p class="note">The nodes of this text are not known, so all are offered.</p>
+  {:else if group.data?.nodes.length === 0}<p class="note">This text selects no node.</p>{/if}
   <form class="stack" onsubmit={dryRun.onsubmit}>
     <Field
-      label="Site"
+      label="Node"
       hint="It counts its events under the text above, and deletes none."
       {options}
       required

@@ -33,7 +33,7 @@
   });
 
   async function rollBack() {
-    const message = 'Its sites return to the previous version that worked. If there is none, it is deactivated.';
+    const message = 'Its nodes return to the previous version that worked. If there is none, it is deactivated.';
     if (await confirm({ title: `Roll back ${rollout.id}?`, message, action: 'Roll back' })) await change.run();
   }
 </script>
@@ -49,7 +49,7 @@
       <Status tone={appearance.tone}>{appearance.label}</Status>
       <span>
         Version <code>{shortVersion(rollout.version)}</code> runs on
-        {`${rollout.applied.length} of ${plural(rollout.nodes.length, 'site')}`}.
+        {`${rollout.applied.length} of ${plural(rollout.nodes.length, 'node')}`}.
       </span>
     </span>
     <span class="note">Activated <Time value={rollout.activated} format="ago" /></span>
@@ -58,8 +58,8 @@
   <ErrorMessage error={change.error} />
   {#if group.length}
     <Table
-      label="Rollout by site"
-      columns={['Site', 'This version', 'Runs']}
+      label="Rollout by node"
+      columns={['Node', 'This version', 'Runs']}
       rows={group}
       key={(node) => node.node}
       hasDetail={(node) => remarks(node).length > 0}
@@ -74,7 +74,7 @@
           {#if rollout.failed.includes(node.name)}<Status tone="bad">Failed</Status>
           {:else if rollout.applied.includes(node.name)}<Status tone="good">Applied</Status>
           {:else if rollout.state === 'rolled_back'}Not applied
-          {:else if node.health === 'unreachable'}<Status tone="warn">Waiting for the site to return</Status>
+          {:else if node.health === 'unreachable'}<Status tone="warn">Waiting for the node to return</Status>
           {:else}Waiting{/if}
         </td>
         <td>

@@ -19,7 +19,7 @@
     <Status {tone}>{label}</Status>
     <span>
       <a class="link" href={href(FLEET_PAGE, { id })}>{id}</a>
-      {`runs on ${rollout.applied.length} of ${plural(rollout.nodes.length, 'site')}.`}
+      {`runs on ${rollout.applied.length} of ${plural(rollout.nodes.length, 'node')}.`}
     </span>
   </p>
   {#each fleet.data?.nodes ?? [] as { node, name, settings } (node)}

@@ -47,11 +47,11 @@ export const healthAppearance = appearanceIn({
 });
 
 export const rolloutAppearance = appearanceIn({
-  no_nodes: { label: 'Matches no site', tone: 'warn' },
-  trying: { label: 'Trying on a first site', tone: 'info' },
+  no_nodes: { label: 'Matches no node', tone: 'warn' },
+  trying: { label: 'Trying on a first node', tone: 'info' },
   spreading: { label: 'Spreading', tone: 'info' },
   active: { label: 'Rolled out', tone: 'good' },
-  partial: { label: 'Failed on some sites', tone: 'bad' },
+  partial: { label: 'Failed on some nodes', tone: 'bad' },
   rolled_back: { label: 'Rolled back', tone: 'bad' },
 });
 

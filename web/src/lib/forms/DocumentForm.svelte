@@ -143,7 +143,7 @@
     <Notice tone="warn">This is unsaved text from the address of this page.</Notice>
   {/if}
   {#if stored?.conflicts.length}
-    <Notice tone="warn">Several sites changed this at once. Saving keeps the values that you see here.</Notice>
+    <Notice tone="warn">Several nodes changed this at once. Saving keeps the values that you see here.</Notice>
   {/if}
   <form class="stack" {onsubmit} oninput={() => (hasInput = true)}>
     {#key template}

@@ -1,4 +1,4 @@
-<!-- Saves one section as a fleet setting, and then shows whether the sites run it. -->
+<!-- Saves one section as a fleet setting, and then shows whether the nodes run it. -->
 <script lang="ts">
   import { FLEET_PAGE } from '$lib/fleet/fleet';
   import RetentionDryRun from '$lib/fleet/RetentionDryRun.svelte';
@@ -49,7 +49,7 @@
 {#if task === 'retention'}
   <p class="prose">
     A rule that deletes more takes effect only after a delay, usually an hour or two, so that you can undo a mistake. A
-    rule in a site's own file overrides these.
+    rule in a node's own file overrides these.
   </p>
 {/if}
 {#if stage === 'saved' && savedId}

@@ -30,7 +30,7 @@
           </span>
         </div>
       {:else}
-        <p class="muted">No change to rules, settings or sites was found in the last seven days.</p>
+        <p class="muted">No change to rules, settings or nodes was found in the last seven days.</p>
       {/each}
       {#if !answer?.complete}<Status tone="warn">Some changes may be missing from this list.</Status>{/if}
     {/snippet}

@@ -1,4 +1,4 @@
-<!-- The sites that are behind or out of reach. -->
+<!-- The nodes that are behind or out of reach. -->
 <script lang="ts">
   import { href } from '$lib/nav';
   import { missingSince } from '$lib/search/query';
@@ -10,9 +10,9 @@
   let { sites }: { sites: Overview['sites'] } = $props();
 </script>
 
-<Card title="Sites">
+<Card title="Nodes">
   {#snippet actions()}
-    {#if session.can('operate')}<a class="link" href={href('/sites')}>All sites</a>{/if}
+    {#if session.can('operate')}<a class="link" href={href('/sites')}>All nodes</a>{/if}
   {/snippet}
   <Loaded resource={sites}>
     {#snippet children(data)}
@@ -34,7 +34,7 @@
           <Status {tone}>{headline}</Status>
           {#if detail}<p class="note">{detail}</p>{/if}
         {:else}
-          <Status tone="good">No site is missing</Status>
+          <Status tone="good">No node is missing</Status>
         {/if}
       {/if}
     {/snippet}

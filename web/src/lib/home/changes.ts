@@ -5,8 +5,8 @@ import { text, truncate, type Row } from '$lib/search/row';
 const CHANGES: Record<string, [verb: string, ...fields: string[]]> = {
   'rule.import': ['Saved rule', 'rule.id'],
   'rule.edit': ['Edited rule', 'rule.id'],
-  'rule.enable': ['Enabled rule', 'rule.id'],
-  'rule.disable': ['Disabled rule', 'rule.id'],
+  'rule.enable': ['Activated rule', 'rule.id'],
+  'rule.disable': ['Deactivated rule', 'rule.id'],
   'rule.delete': ['Deleted rule', 'rule.id'],
   'document.save': ['Saved', 'document.kind', 'document.id'],
   'document.import': ['Imported', 'document.kind'],
@@ -23,8 +23,8 @@ const CHANGES: Record<string, [verb: string, ...fields: string[]]> = {
   'silence.expire': ['Ended a silence'],
   'oncall.override': ['Changed who is on call'],
   'oncall.swap': ['Swapped on-call shifts'],
-  'peer.approve': ['Admitted site', 'peer.name'],
-  'peer.remove': ['Removed site', 'peer.name'],
+  'peer.approve': ['Admitted node', 'peer.name'],
+  'peer.remove': ['Removed node', 'peer.name'],
   'node.start': ['Started node', 'node.name'],
 };
 

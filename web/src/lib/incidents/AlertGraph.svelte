@@ -64,7 +64,7 @@
         >
           {#snippet empty()}
             <p class="muted">
-              This site has no samples for the expression in this time range.
+              This node has no samples for the expression in this time range.
               {#if !alert.file}The Prometheus that sent the alert can forward them with remote write.{/if}
             </p>
           {/snippet}

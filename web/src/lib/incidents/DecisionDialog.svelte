@@ -50,7 +50,7 @@
   {:else if kind === 'assign'}
     <Field label="Assignee" bind:value={form.to} required hint="A user or team name. Assigning notifies nobody." />
   {:else if kind === 'resolve'}
-    <p>Reminders stop on every site. The incident reopens if new events match its rule.</p>
+    <p>Reminders stop on every node. The incident reopens if new events match its rule.</p>
   {:else}
     <p>The incident becomes open again, and receivers may be notified.</p>
   {/if}

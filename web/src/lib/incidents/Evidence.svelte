@@ -71,7 +71,7 @@
         <p class="note">The incident names no events. Rules that detect missing events have none to show.</p>
       {:else if rows.length < all.length}
         <p class="note">
-          {plural(all.length - rows.length, 'event')} cannot be shown: erased, expired, or not replicated to this site yet.
+          {plural(all.length - rows.length, 'event')} cannot be shown: erased, expired, or not replicated to this node yet.
         </p>
       {:else if rows.length < incident.events}
         <p class="note">A sample of {rows.length} out of {plural(incident.events, 'event')}.</p>

@@ -16,7 +16,7 @@
       return { reference, trace: await fetchTracePage(reference.traceId, { limit: 1 }, signal) };
     } catch (cause) {
       const { status, message } = toApiError(cause);
-      return { reference, problem: status === 404 ? 'This site has no spans of it.' : sentence(message) };
+      return { reference, problem: status === 404 ? 'This node has no spans of it.' : sentence(message) };
     }
   }
 

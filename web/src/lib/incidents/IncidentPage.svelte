@@ -76,7 +76,7 @@
 
   <ErrorMessage error={toggle.error} />
   {#if details.error?.status === 404}
-    <Empty title="This site does not have the incident">
+    <Empty title="This node does not have the incident">
       It is older than 30 days, or has not been replicated to {session.node} yet. In that case it appears here by itself.
       <a href={href('/incidents', { state: 'all' })}>Show all incidents</a>.
     </Empty>

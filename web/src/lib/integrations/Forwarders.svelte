@@ -1,4 +1,4 @@
-<!-- The systems to which this site sends events. -->
+<!-- The systems to which this node sends events. -->
 <script lang="ts">
   import { api } from '$lib/api';
   import type { ForwarderList, ForwarderTest } from '$lib/api/types';

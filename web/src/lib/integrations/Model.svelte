@@ -1,4 +1,4 @@
-<!-- One model: its versions, its state on each site, and the buttons that change the active version. -->
+<!-- One model: its versions, its state on each node, and the buttons that change the active version. -->
 <script lang="ts">
   import { api } from '$lib/api';
   import { action } from '$lib/api/resource.svelte';
@@ -18,14 +18,14 @@
   const change = action(async (route: string, body?: ModelActivationRequest) => {
     const { name, active, nodes } = await api.post<ModelStatus>(`${path}/${route}`, body);
     const ready = nodes.filter(({ state }) => state === 'ready').length;
-    toast(`Version ${active} of ${name} is active, and runs on ${ready} of ${plural(nodes.length, 'site')}`);
+    toast(`Version ${active} of ${name} is active, and runs on ${ready} of ${plural(nodes.length, 'node')}`);
     await onchange();
   });
 
   const confirmed = (verb: string, version: number) =>
     confirm({
       title: `${verb} ${model.name}?`,
-      message: `Version ${version} will score new events on every site. Stored events keep their scores.`,
+      message: `Version ${version} will score new events on every node. Stored events keep their scores.`,
       action: verb,
     });
 
@@ -74,7 +74,7 @@
     {/snippet}
   </Table>
   <div class="sites">
-    <Table label="Sites of {model.name}" columns={['Site', 'State', 'Problems']} rows={model.nodes}>
+    <Table label="Nodes of {model.name}" columns={['Node', 'State', 'Problems']} rows={model.nodes}>
       {#snippet row({ name, state, problems })}
         <th scope="row">{name}</th>
         <td><State {state} /></td>

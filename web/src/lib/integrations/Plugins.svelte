@@ -1,4 +1,4 @@
-<!-- The external programs that this site supervises. -->
+<!-- The external programs that this node supervises. -->
 <script lang="ts">
   import type { PluginList } from '$lib/api/types';
   import { capitalize, formatBytes, formatNumber, plural, sentence } from '$lib/format';

@@ -1,4 +1,4 @@
-<!-- The state of a forwarder, a plugin, or a model on a site. -->
+<!-- The state of a forwarder, a plugin, or a model on a node. -->
 <script lang="ts">
   import { capitalize } from '$lib/format';
   import { Status, type Tone } from '$lib/ui';

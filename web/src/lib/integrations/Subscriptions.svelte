@@ -1,4 +1,4 @@
-<!-- The named consumers of this site, and how far each is behind. -->
+<!-- The named consumers of this node, and how far each is behind. -->
 <script lang="ts">
   import { api } from '$lib/api';
   import type { Subscription, SubscriptionList } from '$lib/api/types';

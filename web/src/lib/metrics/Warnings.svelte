@@ -1,4 +1,4 @@
-<!-- The warnings of an answer, such as those about missing sites. -->
+<!-- The warnings of an answer, such as those about missing nodes. -->
 <script lang="ts">
   import { formatZoned, sentence } from '$lib/format';
   import { Notice } from '$lib/ui';

@@ -8,12 +8,12 @@ export const ROLES = [
     value: 'operator',
     label: 'Operator',
     description:
-      'Reads and sends events, handles incidents, edits rules and dashboards, and sees the state of all sites.',
+      'Reads and sends events, handles incidents, edits rules and dashboards, and sees the state of all nodes.',
   },
   {
     value: 'admin',
     label: 'Admin',
-    description: 'Does everything, including managing people, tokens, sites and erasures.',
+    description: 'Does everything, including managing people, tokens, nodes and erasures.',
   },
 ];
 

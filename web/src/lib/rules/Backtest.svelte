@@ -48,7 +48,7 @@
           {plural(events, 'matching event')}{incidents ? `, ${plural(incidents.length, 'incident')}` : ''}
         </h3>
         {#if !complete}
-          <Notice tone="warn">Incomplete: a site is missing, or there are too many events for this time range.</Notice>
+          <Notice tone="warn">Incomplete: a node is missing, or there are too many events for this time range.</Notice>
         {/if}
         {#if incidents?.length}
           <ul>

@@ -1,4 +1,4 @@
-<!-- Enables or disables the selected rules, or without a selection all that the filters match. -->
+<!-- Activates or deactivates the selected rules, or without a selection all that the filters match. -->
 <script lang="ts">
   import type { SvelteSet } from 'svelte/reactivity';
   import { api } from '$lib/api';
@@ -16,25 +16,28 @@
   const meant = $derived(ticked.length > 0 ? ticked : rules);
   const switches = $derived([
     {
-      verb: 'Enable',
-      message: 'They apply on every site to events that arrive from now on, and may notify people.',
+      verb: 'Activate',
+      key: 'enable',
+      message: 'They apply on every node to events that arrive from now on, and may notify people.',
       targets: meant.filter(({ state, version }) => state === 'off' && version),
     },
     {
-      verb: 'Disable',
-      message: 'They stop matching events on every site, and their incidents are resolved.',
+      verb: 'Deactivate',
+      key: 'disable',
+      message: 'They stop matching events on every node, and their incidents are resolved.',
       targets: meant.filter(({ active_version }) => active_version),
     },
   ]);
 
-  const apply = action(async ({ verb, message, targets }: (typeof switches)[number]) => {
+  const apply = action(async ({ verb, key, message, targets }: (typeof switches)[number]) => {
     const count = plural(targets.length, 'rule');
     if (!(await confirm({ title: `${verb} ${count}?`, message, action: verb }))) return;
     try {
-      const key = verb.toLowerCase();
       const switched = await api.post<Api.RuleList>('/v1/switch/rules', { [key]: targets.map(({ id }) => id) });
       const broken = switched.rules.filter(({ state }) => state === 'broken').length;
-      toast(`${count} ${key}d${broken ? `, but this site cannot run ${formatNumber(broken)} of them` : ''}`);
+      toast(
+        `${count} ${verb.toLowerCase()}d${broken ? `, but this node cannot run ${formatNumber(broken)} of them` : ''}`,
+      );
       selected.clear();
     } catch (error) {
       toast.error(error);

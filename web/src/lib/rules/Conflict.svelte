@@ -20,7 +20,7 @@
       <div class="stack">
         <h3>
           {shortVersion(version)}, saved on {by} at <Time value={at} />
-          {#if version === active}<span class="badge">Enabled</span>{/if}
+          {#if version === active}<span class="badge">Active</span>{/if}
         </h3>
         {#if text}
           <div class="code mono">

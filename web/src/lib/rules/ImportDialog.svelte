@@ -70,7 +70,7 @@
       {check.busy ? 'Checking…' : 'Importing…'}
     {:else if imported}
       <strong>Imported: {count('new')} new, {count('edited')} updated, {count('unchanged')} unchanged.</strong>
-      {enable ? 'They apply from now on.' : 'New rules and versions are not enabled.'}
+      {enable ? 'They apply from now on.' : 'New rules and versions are not active.'}
     {:else if report}
       {@const updates = report.stored.filter(({ id }) => known.has(id)).length}
       <strong>{plural(report.stored.length, 'valid rule')} found.</strong>
@@ -84,7 +84,7 @@
       title="{plural(report.refused.length, 'error')}; these rules are skipped"
     />
     <Faults faults={report.warnings} tone="warn" title={plural(report.warnings.length, 'warning')} />
-    {#if !imported}<Checkbox label="Enable the imported rules" bind:checked={enable} disabled={store.busy} />{/if}
+    {#if !imported}<Checkbox label="Activate the imported rules" bind:checked={enable} disabled={store.busy} />{/if}
   {/if}
   {#snippet footer()}
     {@const ready = !imported && report?.stored.length}

@@ -65,7 +65,7 @@
     await onchange();
     open(stored);
     if (page.url.searchParams.has('yaml')) await setParams({ yaml: null, base: null }, { replace: true });
-    toast(activate ? 'Rule saved and enabled' : 'Rule saved. This version is not enabled.');
+    toast(activate ? 'Rule saved and activated' : 'Rule saved. This version is not active.');
   });
 </script>
 
@@ -95,7 +95,7 @@
   {#if canEdit}
     {@const idle = !needsSaving || save.busy}
     <div class="row">
-      <button class="button primary" aria-disabled={idle}>Save and enable</button>
+      <button class="button primary" aria-disabled={idle}>Save and activate</button>
       <button name="save-only" class="button" aria-disabled={idle}>Save only</button>
       {#if draft}<button type="button" class="button ghost" onclick={() => load(stored)}>Discard changes</button>{/if}
     </div>

@@ -39,10 +39,10 @@
           The rule applies to events that arrive after <Time value={since} zoned />.
           <strong>Earlier events do not count.</strong>
           {#if needed}Send {plural(needed, 'matching event')}, and within seconds{:else}When its condition is met,{/if}
-          an incident appears here and under <a href={href('/incidents')}>Incidents</a> on every site.
+          an incident appears here and under <a href={href('/incidents')}>Incidents</a> on every node.
         </Empty>
       {:else}
-        <Empty title="No incidents">The rule opens incidents only while it is enabled and has no errors.</Empty>
+        <Empty title="No incidents">The rule opens incidents only while it is active and has no errors.</Empty>
       {/if}
     {/snippet}
   </Loaded>

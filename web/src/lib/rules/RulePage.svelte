@@ -23,7 +23,7 @@
   let editor = $state<RuleEditor>();
 
   const remove = action(async () => {
-    const message = 'It stops running on every site, and its incidents are resolved. Its versions are kept.';
+    const message = 'It stops running on every node, and its incidents are resolved. Its versions are kept.';
     if (!(await confirm({ title: 'Delete this rule?', message, action: 'Delete', danger: true }))) return;
     await api.delete(`/v1${rulePath(id)}`);
     toast('Rule deleted');
@@ -47,21 +47,21 @@
 
   <ErrorMessage error={remove.error} />
   {#if details.error?.status === 404}
-    <Empty title="This site has no rule with this ID">
+    <Empty title="This node has no rule with this ID">
       It may not have been replicated yet. <a href={href('/rules')}>Show all rules</a>.
     </Empty>
   {:else}
     <Loaded resource={details}>
       {#snippet children(rule)}
         {#each rule.problems as { line, message }, index (index)}
-          <Notice tone="bad">This site cannot run the enabled version. Line {line}: {sentence(message)}</Notice>
+          <Notice tone="bad">This node cannot run the active version. Line {line}: {sentence(message)}</Notice>
         {/each}
         {#if rule.state === 'deleted'}
           <Notice>This rule is deleted. Saving its definition restores it.</Notice>
         {:else if rule.version && rule.active_version && rule.active_version !== rule.version}
           <Notice tone="warn">
-            <p>The definition below is saved, but an older version is enabled.</p>
-            {#if canEdit}<RuleToggle {rule} enable label="Enable the latest version" onchange={details.reload} />{/if}
+            <p>The definition below is saved, but an older version is active.</p>
+            {#if canEdit}<RuleToggle {rule} enable label="Activate the latest version" onchange={details.reload} />{/if}
           </Notice>
         {/if}
         <div class="columns">

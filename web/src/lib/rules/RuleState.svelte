@@ -1,4 +1,4 @@
-<!-- Whether a rule is enabled, and whether its latest text is the enabled one. -->
+<!-- Whether a rule is active, and whether its latest text is the active one. -->
 <script lang="ts">
   import { Status } from '$lib/ui';
   import type { Rule } from './api';
@@ -6,8 +6,8 @@
   let { rule }: { rule: Rule } = $props();
 
   const STATES = {
-    active: { tone: 'good', label: 'Enabled' },
-    off: { tone: 'neutral', label: 'Disabled' },
+    active: { tone: 'good', label: 'Active' },
+    off: { tone: 'neutral', label: 'Inactive' },
     broken: { tone: 'bad', label: 'Error' },
     deleted: { tone: 'neutral', label: 'Deleted' },
   } as const;

@@ -1,4 +1,4 @@
-<!-- Enables a rule's latest version, or disables the rule after a confirmation. -->
+<!-- Activates a rule's latest version, or deactivates the rule after a confirmation. -->
 <script lang="ts">
   import { api } from '$lib/api';
   import { action } from '$lib/api/resource.svelte';
@@ -9,11 +9,11 @@
   let { rule, enable = !rule.active_version, label, onchange }: Props = $props();
 
   const toggle = action(async (on: boolean) => {
-    const message = `"${rule.title}" stops matching events on every site, and its incidents are resolved.`;
-    if (!on && !(await confirm({ title: 'Disable this rule?', message, action: 'Disable' }))) return;
+    const message = `"${rule.title}" stops matching events on every node, and its incidents are resolved.`;
+    if (!on && !(await confirm({ title: 'Deactivate this rule?', message, action: 'Deactivate' }))) return;
     try {
       await api.post(`/v1${rulePath(rule.id)}/${on ? 'enable' : 'disable'}`, on ? { version: rule.version } : {});
-      toast(on ? 'Rule enabled. It applies to events that arrive from now on.' : 'Rule disabled');
+      toast(on ? 'Rule activated. It applies to events that arrive from now on.' : 'Rule deactivated');
       await onchange();
     } catch (error) {
       toast.error(error);
@@ -21,9 +21,9 @@
   });
 </script>
 
-<!-- Without a single latest version there is nothing to enable. -->
+<!-- Without a single latest version there is nothing to activate. -->
 {#if !enable || (rule.version && rule.state !== 'deleted')}
   <button type="button" class="button" aria-disabled={toggle.busy} onclick={() => toggle.run(enable)}>
-    {label ?? (enable ? 'Enable' : 'Disable')}<span class="sr-only">: {rule.title}</span>
+    {label ?? (enable ? 'Activate' : 'Deactivate')}<span class="sr-only">: {rule.title}</span>
   </button>
 {/if}

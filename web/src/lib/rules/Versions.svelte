@@ -10,7 +10,7 @@
   let { rule, onload }: { rule: RuleDetails; onload: (text: string) => void } = $props();
 
   function summary({ version, at, by, text }: Version): string {
-    const state = version === rule.active_version ? ' (enabled)' : text ? '' : ' (deleted)';
+    const state = version === rule.active_version ? ' (active)' : text ? '' : ' (deleted)';
     return `${formatTime(at)} on ${by}${state}`;
   }
 </script>

@@ -6,8 +6,8 @@ export const needsAttention = (rule: Rule) => rule.problems.length > 0 || rule.l
 
 export const STATES = [
   { value: '', label: 'All', test: (rule: Rule) => rule.state !== 'deleted' },
-  { value: 'enabled', label: 'Enabled', test: (rule: Rule) => rule.active_version !== null },
-  { value: 'disabled', label: 'Disabled', test: (rule: Rule) => rule.state === 'off' },
+  { value: 'enabled', label: 'Active', test: (rule: Rule) => rule.active_version !== null },
+  { value: 'disabled', label: 'Inactive', test: (rule: Rule) => rule.state === 'off' },
   { value: 'problems', label: 'Error or conflict', test: needsAttention },
   { value: 'deleted', label: 'Deleted', test: (rule: Rule) => rule.state === 'deleted' },
 ];
@@ -26,7 +26,7 @@ export function tacticOptions(rules: Rule[]): { value: string; label: string }[]
   }
   return [...enabled].sort().map(([value, count]) => ({
     value,
-    label: `${capitalize(value.replaceAll('-', ' '))} (${formatNumber(count)} enabled)`,
+    label: `${capitalize(value.replaceAll('-', ' '))} (${formatNumber(count)} active)`,
   }));
 }
 

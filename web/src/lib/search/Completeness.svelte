@@ -1,4 +1,4 @@
-<!-- Says how complete an answer is: up to when, which sites are missing since when, and why. -->
+<!-- Says how complete an answer is: up to when, which nodes are missing since when, and why. -->
 <script lang="ts">
   import { formatTime, plural, sentence, type Instant, type TimeFormat } from '$lib/format';
   import { href } from '$lib/nav';
@@ -28,7 +28,7 @@
   }
 
   const sites = $derived(new Set(missing.map(({ node }) => node)).size);
-  const summary = $derived(sites > 2 ? `${sites} sites missing` : missing.map(describe).join(', '));
+  const summary = $derived(sites > 2 ? `${sites} nodes missing` : missing.map(describe).join(', '));
 </script>
 
 <div class="completeness" data-testid="completeness">
@@ -61,10 +61,10 @@
       {#if missing.length}
         {#if missing.some(({ kind }) => kind !== 'no_holder')}
           <p class="note">
-            The results lack what these sites have not sent yet. Search again once they have caught up.
+            The results lack what these nodes have not sent yet. Search again once they have caught up.
           </p>
         {/if}
-        {#if session.can('operate')}<a class="link" href={href('/sites')}>Show the state of each site</a>{/if}
+        {#if session.can('operate')}<a class="link" href={href('/sites')}>Show the state of each node</a>{/if}
       {/if}
     </Popover>
   {/if}
@@ -77,7 +77,7 @@
   {/each}
   {#if answer.answered_by?.length}
     <span class="muted" title={answer.answered_by.join(', ')}>
-      Answered by {answer.answered_by.length > 3 ? `${answer.answered_by.length} sites` : answer.answered_by.join(', ')}
+      Answered by {answer.answered_by.length > 3 ? `${answer.answered_by.length} nodes` : answer.answered_by.join(', ')}
     </span>
   {/if}
 </div>

@@ -1,4 +1,4 @@
-<!-- The lines around one event: those of its stream by time, or all that its site received, in order of arrival. -->
+<!-- The lines around one event: those of its stream by time, or all that its node received, in order of arrival. -->
 <script lang="ts">
   import { tick } from 'svelte';
   import { resource } from '$lib/api/resource.svelte';

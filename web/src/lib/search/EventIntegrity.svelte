@@ -1,4 +1,4 @@
-<!-- Who signed an event, whether the signature holds, which sites have a replica, and the downloadable proof. -->
+<!-- Who signed an event, whether the signature holds, which nodes have a replica, and the downloadable proof. -->
 <script lang="ts">
   import { api, download } from '$lib/api';
   import type * as Api from '$lib/api/types';

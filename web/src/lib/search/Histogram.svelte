@@ -1,4 +1,4 @@
-<!-- Events over time as stacked bars. Click, drag, or arrow keys and Enter zoom in. Hatching marks missing sites. -->
+<!-- Events over time as stacked bars. Click, drag, or arrow keys and Enter zoom in. Hatching marks missing nodes. -->
 <script lang="ts">
   import { formatCompact, formatDuration } from '$lib/format';
   import { zoneOffset } from '$lib/time-zone';

@@ -68,7 +68,7 @@
         <li class="other">Other</li>
         <li class="warning">Warnings</li>
         <li class="error">Errors</li>
-        {#if missing.length}<li class="missing">Site missing</li>{/if}
+        {#if missing.length}<li class="missing">Node missing</li>{/if}
       </ul>
     {/if}
   </div>

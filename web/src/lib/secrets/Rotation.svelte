@@ -7,6 +7,6 @@
 </script>
 
 <Notice tone="warn">
-  This site could read these secrets: <strong>{names.join(', ')}</strong>. Revoke each at its provider, and
+  This node could read these secrets: <strong>{names.join(', ')}</strong>. Revoke each at its provider, and
   <a href={href('/oncall/receivers')}>enter a new one</a>. They are marked until then.
 </Notice>

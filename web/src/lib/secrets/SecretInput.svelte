@@ -29,7 +29,7 @@
 
   const note = $derived.by(() => {
     if (isDeclared) return `This node's file holds it as ${name}.`;
-    if (stored && isTyped) return 'Saving replaces the stored value on all sites.';
+    if (stored && isTyped) return 'Saving replaces the stored value on all nodes.';
     if (stored) return `It goes only to ${stored.destinations.join(', ')}.`;
     return 'It is stored encrypted, and never shown again.';
   });
@@ -59,7 +59,7 @@
   bind:value={() => typedSecrets.get(name)?.value ?? '', enter}
 />
 {#if stored?.exposed_to.length && !isTyped}
-  <Notice tone="warn">A site that was removed or restricted could read this secret. Enter a new one.</Notice>
+  <Notice tone="warn">A node that was removed or restricted could read this secret. Enter a new one.</Notice>
 {/if}
 <!-- Once it is stored, the node's own warning about the receiver says this. -->
 {#if list.data?.delegated === false && isTyped && !stored}<Delegation />{/if}

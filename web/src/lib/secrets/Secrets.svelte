@@ -42,11 +42,11 @@
 
   const erase = action(async ({ name, receivers }: Api.SecretStatus) => {
     const loss = receivers.length ? ` These receivers cannot send without it: ${receivers.join(', ')}.` : '';
-    const message = `Its value is destroyed on all sites.${loss}`;
+    const message = `Its value is destroyed on all nodes.${loss}`;
     if (!(await confirm({ title: `Erase ${name}?`, message, action: 'Erase', danger: true }))) return;
     await api.delete(secretRoute(name));
     consequences = [];
-    toast(`${name} is being erased on all sites`);
+    toast(`${name} is being erased on all nodes`);
     await list.reload();
   });
 
@@ -148,7 +148,7 @@
       label="New value"
       type="password"
       autocomplete="new-password"
-      hint="The old value is destroyed on all sites. Revoke it at its provider too."
+      hint="The old value is destroyed on all nodes. Revoke it at its provider too."
       required
       bind:value
     />

@@ -39,7 +39,7 @@
 {#if canJoin}<Tabs label="How to start" tabs={MODES} bind:value={mode} />{/if}
 {#if canJoin && mode === 'join'}
   <JoinCluster {options} {onjoined}>
-    <p>This node will exchange events with the other sites, and you sign in with your account from there.</p>
+    <p>This node will exchange events with the other nodes, and you sign in with your account from there.</p>
     {@render authorization()}
   </JoinCluster>
 {:else}

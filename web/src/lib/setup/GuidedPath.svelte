@@ -60,7 +60,7 @@
           <a class="button" href={href('/checks/edit')}>Watch a website</a>
           <a class="button" href={href('/explore')}>Alert on a metric</a>
           <a class="button" href={href('/oncall')}>Plan who is on call</a>
-          {#if session.can('admin')}<a class="button" href={href('/sites')}>Add a second site</a>{/if}
+          {#if session.can('admin')}<a class="button" href={href('/sites')}>Add a second node</a>{/if}
         </div>
       </Notice>
     {/if}

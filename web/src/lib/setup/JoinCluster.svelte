@@ -49,7 +49,7 @@
 {#if pending}
   <div class="stack">
     <p tabindex="-1" {@attach autofocus}>
-      Waiting for approval. Ask an administrator of <strong>{pending.by}</strong> to open Sites and approve
+      Waiting for approval. Ask an administrator of <strong>{pending.by}</strong> to open Nodes and approve
       {session.node || 'this node'} only if they see the same four words.
     </p>
     <ol aria-label="Words to compare">
@@ -62,7 +62,7 @@
     {@render children()}
     <Field
       label="Ticket or address"
-      hint="Get a ticket under Sites on any member. With a member's peer address (host:7701) instead, an administrator there approves this node."
+      hint="Get a ticket under Nodes on any member. With a member's peer address (host:7701) instead, an administrator there approves this node."
       bind:value={target}
       autocomplete="off"
       spellcheck={false}

@@ -37,7 +37,7 @@
       <strong>
         {session.node || 'This node'} has been unreachable since {formatZoned(live.unreachableSince, 'time')}.
       </strong>
-      What you see may be out of date. Reconnecting automatically; you can also open another site's page.
+      What you see may be out of date. Reconnecting automatically; you can also open another node's page.
     </Notice>
   {/if}
   {#if ending && expires}

@@ -1,9 +1,10 @@
 <!-- The terms that the pages use. -->
 <script lang="ts">
   const GLOSSARY = {
-    'Site, node': 'One running Vigil. Sites copy events to each other; each has its own web interface.',
-    Complete: 'A result is complete if no other site can hold matching events that this one lacks.',
-    Lag: 'How many events one site has yet to receive from another.',
+    Node: 'One running Vigil. The members of a cluster copy events to each other; each has its own web interface.',
+    Site: 'A place with one or more nodes.',
+    Complete: 'A result is complete if no other node can hold matching events that this one lacks.',
+    Lag: 'How many events one node has yet to receive from another.',
     VQL: 'Vigil Query Language: a filter, then optional steps. For example: level:error | stats count() by host',
     'Trace, span': 'A trace is the way of one request through your services. Each timed step of it is a span.',
     Exemplar: 'One measurement of a metric that names the trace in which it was taken.',

@@ -53,7 +53,7 @@
   />
   <Checkbox
     label="Live updates"
-    hint="Incidents, sites and other lists update as they change."
+    hint="Incidents, nodes and other lists update as they change."
     bind:checked={preferences.liveUpdates}
   />
   <Checkbox label="Single-key shortcuts" bind:checked={preferences.singleKeyShortcuts} />

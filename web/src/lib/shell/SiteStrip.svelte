@@ -1,4 +1,4 @@
-<!-- The cluster at a glance: a letter for each site, and how many are connected. -->
+<!-- The cluster at a glance: a letter for each node, and how many are connected. -->
 <script lang="ts">
   import { api } from '$lib/api';
   import type * as Api from '$lib/api/types';
@@ -32,7 +32,7 @@
           state={STATES[state] ?? 'behind'}
         />{/each}
     </span>
-    <span>{members.length > 1 ? `${connected} of ` : ''}{plural(members.length, 'site')}</span>
+    <span>{members.length > 1 ? `${connected} of ` : ''}{plural(members.length, 'node')}</span>
   </a>
 {/if}
 

@@ -43,7 +43,7 @@ const TASKS: Entry[] = [
   { label: 'Retention and legal holds', path: '/sites/storage' },
   { label: 'Erase personal data', path: '/sites/privacy', words: 'erasure gdpr' },
   { label: 'Invite a user', path: '/people', words: 'users' },
-  { label: 'Add a site', path: '/sites', words: 'nodes cluster invite' },
+  { label: 'Add a node', path: '/sites', words: 'sites cluster invite' },
   { label: 'Connect Slack, email or a phone', path: '/oncall/receivers', words: 'webhook pagerduty ntfy sms' },
   { label: 'On-call schedules', path: '/oncall', words: 'oncall rotation' },
   { label: 'Escalation policies', path: '/oncall/policies' },

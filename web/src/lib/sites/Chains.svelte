@@ -1,4 +1,4 @@
-<!-- The state of each site's hash chains, summed over its logs (a node starts a new log at every start). -->
+<!-- The state of each node's hash chains, summed over its logs (a node starts a new log at every start). -->
 <script lang="ts">
   import { api } from '$lib/api';
   import { resource } from '$lib/api/resource.svelte';
@@ -54,7 +54,7 @@
         {/snippet}
         {#snippet detail()}
           This key signed two different blocks for one position: the data directory was copied or the key was stolen.
-          Remove the site.
+          Remove the node.
         {/snippet}
       </Table>
     {/snippet}

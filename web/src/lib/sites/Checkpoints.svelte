@@ -1,4 +1,4 @@
-<!-- Signed checkpoints, newest first, and the sites that witnessed each. -->
+<!-- Signed checkpoints, newest first, and the nodes that witnessed each. -->
 <script lang="ts">
   import { api } from '$lib/api';
   import type * as Api from '$lib/api/types';
@@ -12,7 +12,7 @@
   const PATH = '/v1/audit/checkpoints';
   const PAGE = 10;
   const columns = $derived([
-    'Site',
+    'Node',
     `Time (${zoneName()})`,
     { label: 'Blocks', numeric: true },
     'Root hash',
@@ -48,7 +48,7 @@
     {#snippet children(list)}
       {#if list.length === 0}
         <Empty title="No checkpoints yet">
-          Once a day by default, each site signs the state of its logs and the other sites confirm it. After that,
+          Once a day by default, each node signs the state of its logs and the other nodes confirm it. After that,
           history cannot be rewritten unnoticed.
         </Empty>
       {:else}
@@ -67,7 +67,7 @@
             <td>
               <span>
                 {#if dispute}<Status tone="bad">Disputed</Status>
-                {:else if members === 0}No other sites
+                {:else if members === 0}No other nodes
                 {:else}<Status tone={witnesses.length >= members ? 'good' : 'warn'}>
                     {witnesses.length} of {members}
                   </Status>{/if}

@@ -9,7 +9,7 @@
   import { readable } from './text';
 
   const PLACES = [
-    ['members', 'On another site'],
+    ['members', 'On another node'],
     ['backup', 'In the latest backup'],
     ['archive', 'In the archive'],
   ] as const;

@@ -101,17 +101,17 @@
     {/if}
     {#if found.members_search}
       <Notice tone="warn">
-        The count may be incomplete. Every site searches its own events when you confirm.
+        The count may be incomplete. Every node searches its own events when you confirm.
         {#if found.partial_reason}<p>{found.partial_reason}</p>{/if}
         {#each found.missing as { node, reason }, index (index)}<p>{node}: {reason}</p>{/each}
       </Notice>
     {/if}
     {#each found.warnings ?? [] as warning (warning)}<Notice tone="warn">Note: {warning}.</Notice>{/each}
-    <p>Every event that matches when you confirm is destroyed on all sites. This cannot be undone.</p>
+    <p>Every event that matches when you confirm is destroyed on all nodes. This cannot be undone.</p>
     <Field
       label="Reason"
       bind:value={reason}
-      hint="Kept forever on every site. Use a case number, not a name."
+      hint="Kept forever on every node. Use a case number, not a name."
       required
     />
     <Checkbox

@@ -16,7 +16,7 @@
     'Reason',
     'State',
     `Requested (${zoneName()})`,
-    'From site',
+    'From node',
     { label: 'Events', numeric: true },
     { label: 'Actions', hidden: true },
   ]);
@@ -47,7 +47,7 @@
     {#snippet children(list)}
       {#if list.length === 0}
         <Empty title="No erasures">
-          An erasure destroys matching events on every site, and each site confirms it with a receipt.
+          An erasure destroys matching events on every node, and each node confirms it with a receipt.
         </Empty>
       {:else}
         <Table

@@ -33,7 +33,7 @@
   {onclose}
 >
   <p>
-    No site deletes or erases matching events until the hold is released. Later events in the same log do not expire
+    No node deletes or erases matching events until the hold is released. Later events in the same log do not expire
     either.
   </p>
   <Field

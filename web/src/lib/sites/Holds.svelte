@@ -14,7 +14,7 @@
     'State',
     'Filter',
     `Placed (${zoneName()})`,
-    'From site',
+    'From node',
     { label: 'Actions', hidden: true },
   ]);
 
@@ -56,7 +56,7 @@
   <Loaded resource={holds}>
     {#snippet children(list)}
       {#if list.length === 0}
-        <Empty title="No legal holds">A hold protects matching events from retention and erasure on every site.</Empty>
+        <Empty title="No legal holds">A hold protects matching events from retention and erasure on every node.</Empty>
       {:else}
         <Table label="Legal holds" {columns} rows={list} key={(hold) => hold.id}>
           {#snippet row(hold)}

@@ -1,4 +1,4 @@
-<!-- Creates a one-time ticket for a new site and shows it as a command and a QR code. -->
+<!-- Creates a one-time ticket for a new node and shows it as a command and a QR code. -->
 <script lang="ts">
   import { api } from '$lib/api';
   import type * as Api from '$lib/api/types';
@@ -43,14 +43,14 @@
   }
 </script>
 
-<Card title="Invite a site">
+<Card title="Invite a node">
   <p>An invitation lets one node join this cluster. Start the new node with <code>vigil up</code> first.</p>
   <div><button class="button" type="button" onclick={start}>Create invitation</button></div>
 </Card>
 
 <Dialog
   bind:open
-  title="Invite a site"
+  title="Invite a node"
   submitLabel="Create"
   onsubmit={invitation ? undefined : create.run}
   busy={create.busy}
@@ -66,7 +66,7 @@
     <CodeBlock code="vigil join {invitation.ticket}" label="join command" />
     <div><CopyButton text={invitation.ticket} label="Copy ticket" /></div>
   {:else}
-    <Field label="Site name" bind:value={name} hint="Optional. Without it the node keeps its own name." />
+    <Field label="Node name" bind:value={name} hint="Optional. Without it the node keeps its own name." />
     <Field label="Profile" bind:value={profile} options={PROFILES} />
     <Field
       label="Role"

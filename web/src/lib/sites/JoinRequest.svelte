@@ -32,7 +32,7 @@
   {#snippet actions()}
     {#if peer.since}<span class="note"><Time value={peer.since} format="ago" /></span>{/if}
   {/snippet}
-  <p>Ask the person at that site: do they see the same four words?</p>
+  <p>Ask the person at that node: do they see the same four words?</p>
   <ol aria-label="Verification words">
     {#each peer.words.split(' ') as word, index (index)}<li>{word}</li>{/each}
   </ol>

@@ -40,7 +40,7 @@
       <dt>May read</dt>
       <dd>
         {classes.length
-          ? `${classes.join(', ')} of ${sites ? sites.join(', ') || 'no other site' : 'all sites'}`
+          ? `${classes.join(', ')} of ${sites ? sites.join(', ') || 'no other node' : 'all nodes'}`
           : 'only its own events'}
       </dd>
     </div>

@@ -94,7 +94,7 @@
     {/if}
   {:else if view === 'rename'}
     <div {@attach autofocus}>
-      <Field label="Name" bind:value={name} hint="Every site will show the new name." required />
+      <Field label="Name" bind:value={name} hint="Every node will show the new name." required />
     </div>
   {:else if view === 'role' && role}
     <RoleFields
@@ -117,12 +117,12 @@
     <Checkbox
       label="Remove at once"
       bind:checked={atOnce}
-      hint="The cluster loses the events that only this site holds. Otherwise the site must hand them over first."
+      hint="The cluster loses the events that only this node holds. Otherwise the node must hand them over first."
     />
     <Checkbox
       label="Its key was stolen"
       bind:checked={stolen}
-      hint="Removes it at once, and hides on every site those of its events that have not arrived here."
+      hint="Removes it at once, and hides on every node those of its events that have not arrived here."
     />
     <Field label="Reason" bind:value={reason} hint="Optional. Kept in the audit log." />
   {/if}

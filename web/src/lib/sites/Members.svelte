@@ -8,7 +8,7 @@
   let { peers, onselect }: { peers: Peer[]; onselect: (peer: Peer) => void } = $props();
 
   const columns = [
-    'Site',
+    'Node',
     'State',
     { label: 'Missing here', numeric: true },
     { label: 'Missing there', numeric: true },
@@ -57,7 +57,7 @@
 {#if peers.some((peer) => peer.behind_events || peer.ahead_events)}
   <p class="note">
     Missing records are a rough estimate: missing blocks times the average block size, based on the last contact. Blocks
-    also hold audit records, so a site can be behind although it has every log event.
+    also hold audit records, so a node can be behind although it has every log event.
   </p>
 {/if}
 

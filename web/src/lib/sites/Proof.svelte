@@ -17,7 +17,7 @@
 <Card title="Proof of an event">
   <form class="stack" onsubmit={submit}>
     <p>
-      A proof shows who signed an event and which sites witnessed it. Anyone can check it offline with
+      A proof shows who signed an event and which nodes witnessed it. Anyone can check it offline with
       <code>vigil-verify event.proof</code>.
     </p>
     <Field

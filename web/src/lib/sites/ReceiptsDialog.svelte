@@ -1,4 +1,4 @@
-<!-- The receipts of one erasure request, site by site. -->
+<!-- The receipts of one erasure request, node by node. -->
 <script lang="ts">
   import { saveFile } from '$lib/api';
   import { formatNumber } from '$lib/format';
@@ -36,7 +36,7 @@
       </div>
     {/if}
   </dl>
-  <Table label="Receipts" columns={['Site', 'State', `Since (${zoneName()})`, ...counted]} rows={erasure.members}>
+  <Table label="Receipts" columns={['Node', 'State', `Since (${zoneName()})`, ...counted]} rows={erasure.members}>
     {#snippet row(receipt)}
       {@const { label, tone } = erasureState(receipt.state)}
       <th scope="row">{receipt.node}{receipt.removed ? ' (removed)' : ''}</th>
@@ -66,7 +66,7 @@
     </Notice>
   {/if}
   <p class="note">
-    A site writes its receipt after checking that its files no longer contain the events. An offline site erases them
+    A node writes its receipt after checking that its files no longer contain the events. An offline node erases them
     when it reconnects. Exports and backups are not covered.
   </p>
   <div><button class="button" type="button" onclick={save}>Download receipts</button></div>

@@ -30,12 +30,12 @@
     taken back.
   </p>
   <fieldset>
-    <legend>What it may read of other sites</legend>
+    <legend>What it may read of other nodes</legend>
     <div class="row">
       {#each CLASSES as name (name)}{@render choice('classes', name, capitalize(name))}{/each}
     </div>
     {#if form.classes.length}
-      <Checkbox label="Of all sites" bind:checked={form.allSites} />
+      <Checkbox label="Of all nodes" bind:checked={form.allSites} />
       {#if !form.allSites}
         <div class="row">
           {#each new Set([...otherSites, ...form.sites]) as name (name)}{@render choice('sites', name, name)}{/each}
@@ -45,7 +45,7 @@
   </fieldset>
   <fieldset>
     <legend>Who may sign in there</legend>
-    <p class="note">Whoever controls the site can learn their passwords, so leave out administrators.</p>
+    <p class="note">Whoever controls the node can learn their passwords, so leave out administrators.</p>
     <Loaded resource={users}>
       {#snippet children(list)}
         <div class="row">
@@ -58,7 +58,7 @@
   </fieldset>
 {:else}
   <Notice tone="warn">
-    Whoever controls a full member can read every event, sign in as anyone and remove other sites.
+    Whoever controls a full member can read every event, sign in as anyone and remove other nodes.
   </Notice>
 {/if}
 

@@ -51,7 +51,7 @@
           {#each damages.slice(0, DAMAGES_SHOWN) as { log, seq, part, why }, index (index)}
             <p>Log <code>{shortLog(log)}</code>, block {seq}, {part}: {why}</p>
           {/each}
-          <p>Damaged events are fetched again from a site that has them. Otherwise, restore a backup.</p>
+          <p>Damaged events are fetched again from a node that has them. Otherwise, restore a backup.</p>
         </Notice>
       {/if}
       <p class="note">

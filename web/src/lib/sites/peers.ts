@@ -38,7 +38,7 @@ export function formatLag(peer: Peer, records: number | null): string {
 
 /** One line on the whole cluster. */
 export function summarize(members: Peer[]): { tone: Tone; headline: string; detail: string } {
-  const subject = (peers: Peer[]) => (peers.length === 1 ? `${peers[0]?.name} is` : `${peers.length} sites are`);
+  const subject = (peers: Peer[]) => (peers.length === 1 ? `${peers[0]?.name} is` : `${peers.length} nodes are`);
   const unreachable = members.filter(isUnreachable);
   const lagging = members.filter((peer) => appearance(peer).mark === 'behind');
   if (unreachable.length > 0) {
@@ -46,6 +46,6 @@ export function summarize(members: Peer[]): { tone: Tone; headline: string; deta
     return { tone: 'warn', headline: `${subject(unreachable)} unreachable`, detail };
   }
   if (lagging.length > 0) return { tone: 'warn', headline: `${subject(lagging)} syncing`, detail: '' };
-  if (members.length > 1) return { tone: 'good', headline: `All ${members.length} sites are in sync`, detail: '' };
-  return { tone: 'neutral', headline: 'Single node', detail: 'Invite a site to keep a second copy of your events.' };
+  if (members.length > 1) return { tone: 'good', headline: `All ${members.length} nodes are in sync`, detail: '' };
+  return { tone: 'neutral', headline: 'Single node', detail: 'Invite a node to keep a second copy of your events.' };
 }

@@ -36,7 +36,9 @@
     {/if}
     {#if canPost}
       <button type="button" class="button" onclick={() => dialog.show('maintenance')}>Plan maintenance</button>
-      <button type="button" class="button primary" onclick={() => dialog.show('incident')}>Report an incident</button>
+      <button type="button" class="button primary" onclick={() => dialog.show('incident')}>
+        Announce a disruption
+      </button>
     {/if}
   {/snippet}
   <div class="row">
@@ -44,7 +46,7 @@
     <a class="link text" href={view.url} target="_blank" rel="noreferrer">{view.url}</a>
     <CopyButton text={view.url} label="Copy the public link" iconOnly />
     <a class="link" href={absoluteUrl(`/status/${encodeURIComponent(page.id)}`)} target="_blank">
-      Open it on this site
+      Open it on this node
     </a>
     {#if session.can('admin')}<OwnListener />{/if}
     {#if page.mails_waiting}<span class="muted">Mails not sent yet: {page.mails_waiting}</span>{/if}

@@ -11,7 +11,7 @@
   const list = resource((signal) => listSubscribers(page, signal));
 
   async function remove({ id, address }: Subscriber) {
-    const message = `${address} gets no more mail, and is erased on every site.`;
+    const message = `${address} gets no more mail, and is erased on every node.`;
     if (!(await confirm({ title: 'Remove the subscriber?', message, action: 'Remove', danger: true }))) return;
     await removeSubscriber(page, id).catch(toast.error);
     list.reload();
@@ -21,7 +21,7 @@
 
 <Loaded resource={list}>
   {#snippet children({ subscribers, unreadable })}
-    {#if unreadable}<Notice tone="warn">Subscriptions that this site cannot read: {unreadable}.</Notice>{/if}
+    {#if unreadable}<Notice tone="warn">Subscriptions that this node cannot read: {unreadable}.</Notice>{/if}
     {#if subscribers.length}
       <Pager items={subscribers}>
         {#snippet children(rows)}

@@ -1,4 +1,4 @@
-<!-- Announces an incident or maintenance on a status page, or updates one. -->
+<!-- Announces a disruption or maintenance on a status page, or updates one. -->
 <script lang="ts">
   import { action } from '$lib/api/resource.svelte';
   import type { StatusPageImpact, StatusPageStage } from '$lib/api/types';
@@ -69,7 +69,7 @@
 
 <Dialog
   bind:open
-  title={notice ? 'Post an update' : isMaintenance ? 'Plan maintenance' : 'Report an incident'}
+  title={notice ? 'Post an update' : isMaintenance ? 'Plan maintenance' : 'Announce a disruption'}
   submitLabel="Publish"
   onsubmit={() => post.run()}
   busy={post.busy}

@@ -1,4 +1,4 @@
-<!-- What an answer about spans lacks: sites that this one has not heard from, and the node's other warnings. -->
+<!-- What an answer about spans lacks: nodes that this one has not heard from, and the node's other warnings. -->
 <script lang="ts">
   import { formatZoned } from '$lib/format';
   import Warnings from '$lib/metrics/Warnings.svelte';
@@ -8,7 +8,7 @@
 
   function describe(site: MissingSite): string {
     if (site.kind === 'archived') return 'Spans in the archive are not included.';
-    if (site.kind === 'deleted') return 'Spans that have expired on this site are not included.';
+    if (site.kind === 'deleted') return 'Spans that have expired on this node are not included.';
     if (site.kind === 'no_holder')
       return `Spans from ${site.node} are missing: ${site.reason.replace(/^no_holder: /, '')}`;
     if (site.kind === 'lost') return `Spans from ${site.node} are lost: ${site.reason.replace(/^lost: /, '')}`;

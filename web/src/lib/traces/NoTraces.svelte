@@ -41,7 +41,7 @@
         <a class="button" href={hourUntil(trace.start)}>Show that hour</a>
       </Empty>
     {:else}
-      <Empty title="No traces yet">Send spans with OpenTelemetry to any site, and every site shows them.</Empty>
+      <Empty title="No traces yet">Send spans with OpenTelemetry to any node, and every node shows them.</Empty>
       <div class="stack">
         <h2>From an SDK, with environment variables</h2>
         <CodeBlock code={variables.join('\n')} label="the OpenTelemetry variables" />

@@ -62,7 +62,7 @@
       <li>{plural(trace.span_count, 'span')}</li>
       <li>{plural(trace.services.length, 'service')}</li>
       {#if trace.error_count > 0}<li><Status tone="bad">{plural(trace.error_count, 'error')}</Status></li>{/if}
-      {#if trace.complete}<li class="muted">No site is missing</li>{/if}
+      {#if trace.complete}<li class="muted">No node is missing</li>{/if}
     </ul>
     {@render children()}
     <Gaps answer={trace} />

@@ -1,4 +1,4 @@
-<!-- A site as a letter in a square: filled is this node, dashed is behind, hatched is missing. Decorative. -->
+<!-- A node as a letter in a square: filled is this node, dashed is behind, hatched is missing. Decorative. -->
 <script lang="ts">
   let { name, state = 'ok' }: { name: string; state?: 'self' | 'ok' | 'behind' | 'missing' } = $props();
 

@@ -17,10 +17,14 @@
   const QUESTIONS = {
     stop: {
       title: 'Stop all actions?',
-      message: 'Pending actions are cancelled on every site. Active ones stay until they expire or are reverted.',
+      message: 'Pending actions are cancelled on every node. Active ones stay until they expire or are reverted.',
       action: 'Stop all',
     },
-    resume: { title: 'Resume actions?', message: 'People and policies can start new actions again.', action: 'Resume' },
+    resume: {
+      title: 'Resume actions?',
+      message: 'People and workflows can start new actions again.',
+      action: 'Resume',
+    },
   };
   const LIMIT_MAX = 10_000;
 

@@ -62,7 +62,7 @@
   <Loaded resource={list}>
     {#snippet children({ assets, matching, total, complete, offset })}
       {#if !complete}
-        <Notice tone="warn">This site cannot read a part of the inventory yet, so assets may be missing.</Notice>
+        <Notice tone="warn">This node cannot read a part of the inventory yet, so assets may be missing.</Notice>
       {/if}
       <Card title={(matching < total ? `${formatNumber(matching)} of ` : '') + plural(total, 'asset')} flush>
         {#if assets.length}

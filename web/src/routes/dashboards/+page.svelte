@@ -55,7 +55,7 @@
         {#snippet children(list)}
           {#if list.length === 0}
             <Empty title="No saved dashboards">
-              Operators and administrators can create one or copy a built-in one. Saved dashboards appear on every site.
+              Operators and administrators can create one or copy a built-in one. Saved dashboards appear on every node.
             </Empty>
           {:else}
             <ul>

@@ -86,7 +86,7 @@
           </Empty>
         {:else}
           <Empty title={params.size ? 'No incidents in the last 30 days' : 'No unresolved incidents'}>
-            An incident appears here when new events match an <a href={href('/rules')}>enabled rule</a>.
+            An incident appears here when new events match an <a href={href('/rules')}>active rule</a>.
           </Empty>
         {/if}
       </Card>

@@ -72,7 +72,7 @@
         </FilterBar>
       {/if}
       {@const enabled = found.filter(({ state }) => state === 'active').length}
-      <Card title="{plural(found.length, 'rule')}, {formatNumber(enabled)} enabled" flush>
+      <Card title="{plural(found.length, 'rule')}, {formatNumber(enabled)} active" flush>
         {#snippet actions()}{#if session.can('operate')}<BulkSwitch
               rules={found}
               {selected}

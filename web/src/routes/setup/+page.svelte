@@ -37,7 +37,7 @@
 <div class="setup">
   <header>
     <h1>{node} is running. Set it up in five steps.</h1>
-    <p>It stores events on its own disk. Other sites can join at any time.</p>
+    <p>It stores events on its own disk. Other nodes can join at any time.</p>
   </header>
   <ol>
     <Step

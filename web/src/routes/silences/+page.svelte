@@ -63,7 +63,7 @@
 <Page title="Silences">
   {#snippet status()}
     <span>
-      A silence stops notifications for matching incidents on every site.
+      A silence stops notifications for matching incidents on every node.
       {#if !canEdit}Creating or ending one requires the operator role.{/if}
     </span>
   {/snippet}

@@ -1,4 +1,4 @@
-<!-- Sites: cluster members with their lag, health and configuration, join requests and invitations. -->
+<!-- Nodes: cluster members with their lag, health and configuration, join requests and invitations. -->
 <script lang="ts">
   import { api } from '$lib/api';
   import type * as Api from '$lib/api/types';
@@ -33,7 +33,7 @@
   const reload = () => peers.reload();
 </script>
 
-<Page title="Sites">
+<Page title="Nodes">
   {#snippet status()}
     {#if peers.data && !peers.error}
       <Status tone={summary.tone}>{summary.headline}</Status>
@@ -41,7 +41,7 @@
     {/if}
   {/snippet}
   {#if isRestricted}<Notice>
-      This site is a restricted member. To change members, accounts or documents, sign in on a full member.
+      This node is a restricted member. To change members, accounts or documents, sign in on a full member.
     </Notice>{/if}
   {#if cluster.data?.fenced}
     <Notice tone="bad">This node no longer accepts events. {readable(cluster.data.fenced)}</Notice>
@@ -49,7 +49,7 @@
   {#each cluster.data?.forks ?? [] as fork, at (at)}
     <Notice tone="bad">
       A log of {fork.author} forked at block {fork.seq}: its data directory was copied or its key was stolen. Remove the
-      site.
+      node.
     </Notice>
   {/each}
   <Loaded resource={peers}>

@@ -1,6 +1,6 @@
 title: Example Shop
 url: $URL/status/shop
-timezone: Europe/Berlin
+zone: Europe/Berlin
 components:
   - {name: Website, checks: [website]}
   - {name: Support}

@@ -59,7 +59,7 @@ impl<'s> Filing<'s> {
             (Some(texts), Splitting::OfNewRules) if !is_edit && stored_ids.len() < 2 => Filed { texts, warning },
             (Some(_), _) if is_edit || self.splitting != Splitting::Never => {
                 let together = format!(
-                    "these rules are stored together as `{id}`; `vigil rules import FILE --enable` separates them"
+                    "these rules are stored together as `{id}`; `vigil rules import FILE --activate` separates them"
                 );
                 Filed { warning: warning.or(Some(together)), ..whole }
             }

@@ -102,6 +102,16 @@ impl PeerRows {
 
     /// Returns the members that may be unable to read histories of metrics, downsampled or not.
     pub(crate) fn members_without_histories(&self) -> Vec<NodeId> {
+        self.members_that_may_be_earlier()
+    }
+
+    /// Returns the members whose release knows the renamed keys of documents only by their former names.
+    pub(crate) fn members_with_former_keys(&self) -> Vec<NodeId> {
+        self.members_by_version(is_earlier)
+    }
+
+    /// Returns the members that run an earlier release, or have shown no sign of this one.
+    pub(crate) fn members_that_may_be_earlier(&self) -> Vec<NodeId> {
         let control = self.members.snapshot();
         let mut members = self.members_of_unknown_release();
         // Earlier releases never agree to compaction.

@@ -9,6 +9,7 @@ mod erasable;
 mod latest;
 mod merging;
 mod parts;
+mod renamed_keys;
 mod responses;
 mod service;
 mod switch;
@@ -22,6 +23,7 @@ use vigil_documents::{Kind, Storage, kinds};
 use self::control_log::ControlLog;
 pub(crate) use self::erasable::{ErasableStore, topic_prefix};
 pub(crate) use self::latest::{History, Latest, Revision};
+use crate::base::cluster::peer_status::PeerRows;
 use crate::base::error::RunError;
 use crate::base::subsystem::{Subsystem, Tasks};
 use crate::base::task::{blocking, flat};
@@ -49,6 +51,7 @@ pub(crate) trait Runner: Send + Sync {
 pub(crate) struct Documents {
     log: Arc<ControlLog>,
     erasable: Arc<ErasableStore>,
+    rows: Arc<PeerRows>,
     runners: Arc<BTreeMap<&'static str, Arc<dyn Runner>>>,
     /// By kind. Held from the check of an edit until it is in effect, so that two edits cannot replace one version.
     editing: Arc<BTreeMap<&'static str, tokio::sync::Mutex<()>>>,
@@ -65,11 +68,13 @@ impl Documents {
     pub(crate) fn new(
         log: Arc<ControlLog>,
         erasable: Arc<ErasableStore>,
+        rows: Arc<PeerRows>,
         runners: Vec<(&'static Kind, Arc<dyn Runner>)>,
     ) -> Arc<Documents> {
         Arc::new(Documents {
             erasable,
             log,
+            rows,
             runners: Arc::new(runners.into_iter().map(|(kind, runner)| (kind.name, runner)).collect()),
             editing: Arc::new(kinds::ALL.iter().map(|kind| (kind.name, tokio::sync::Mutex::default())).collect()),
         })

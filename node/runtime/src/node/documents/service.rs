@@ -153,9 +153,12 @@ impl Documents {
         if history.document.versions().is_empty() { Err(unknown(collection.kind, id)) } else { Ok(history) }
     }
 
-    /// Has stored texts checked by the subsystem that runs them, if there is one.
+    /// Has stored texts checked by the subsystem that runs them, if there is one, and against the members' releases.
     pub(super) fn check(&self, collection: Collection, texts: &[(Option<&str>, &str)]) -> DocumentValidation {
-        self.runners.get(collection.kind.name).map(|runner| runner.check(texts)).unwrap_or_default()
+        let runner = self.runners.get(collection.kind.name);
+        let mut validation = runner.map(|runner| runner.check(texts)).unwrap_or_default();
+        super::renamed_keys::check(&self.rows, collection.kind, texts, &mut validation);
+        validation
     }
 
     pub(super) async fn store(

@@ -1,4 +1,4 @@
-# What Vigil may do to this host. Every action is off until it has a level here.
+# What Vigil may do to this host. Every action is off until it has a mode here.
 # After an edit, run `vigil-executor check`. To start: systemctl enable --now vigil-executor
 
 #approvals:
@@ -10,4 +10,4 @@
 #never_block: [10.0.0.0/24]
 
 #actions:
-#  block: {level: simulate, duration: 1h}
+#  block: {mode: simulate, duration: 1h}

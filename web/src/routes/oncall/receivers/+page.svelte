@@ -1,4 +1,4 @@
-<!-- The receivers that all sites share, and the secrets that they can use on this node. -->
+<!-- The receivers that all nodes share, and the secrets that they can use on this node. -->
 <script lang="ts">
   import { href } from '$lib/nav';
   import { watchRouting } from '$lib/paging/api';
@@ -15,7 +15,7 @@
   <Problems routing={routing.data} />
   <RoutingDocuments noun="receiver" summary="Channels">
     {#snippet intro()}
-      These receivers are the same on every site. <a href={href('/settings/notifications')}>Notifications</a> also lists those
+      These receivers are the same on every node. <a href={href('/settings/notifications')}>Notifications</a> also lists those
       in this node's file.
     {/snippet}
     {#snippet above({ id, active_version })}

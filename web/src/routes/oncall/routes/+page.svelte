@@ -1,4 +1,4 @@
-<!-- The routes that all sites share, and a test of where an incident would go. -->
+<!-- The routes that all nodes share, and a test of where an incident would go. -->
 <script lang="ts">
   import { watchRouting } from '$lib/paging/api';
   import Problems from '$lib/paging/Problems.svelte';

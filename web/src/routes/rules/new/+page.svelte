@@ -69,7 +69,7 @@
     const [id] = idsOf(report);
     created = true;
     await navigate(rulePath(id));
-    toast(['Rule created and enabled', ...report.warnings.slice(0, 1).map(({ message }) => message)].join('. '));
+    toast(['Rule created and activated', ...report.warnings.slice(0, 1).map(({ message }) => message)].join('. '));
   });
 </script>
 
@@ -98,7 +98,7 @@
   <RuleDefinition bind:form onsubmit={() => create.run()}>
     <ErrorMessage error={create.error} />
     {#if session.can('operate')}
-      <button class="button primary" aria-disabled={create.busy}>Create and enable rule</button>
+      <button class="button primary" aria-disabled={create.busy}>Create and activate rule</button>
     {/if}
     {#if form.kind === 'events'}
       <p class="note">

@@ -1,4 +1,4 @@
-<!-- Settings: sources, scrubbing and retention for groups of sites, with their trials and rollouts. -->
+<!-- Settings: sources, scrubbing and retention for groups of nodes, with their trials and rollouts. -->
 <script lang="ts">
   import { page } from '$app/state';
   import { rolloutAppearance, watchFleet } from '$lib/fleet/fleet';
@@ -26,8 +26,8 @@
     initial={fleetTemplate(session.node, page.url.searchParams.get('template'))}
   >
     {#snippet intro()}
-      A fleet setting gives sources, scrape targets, scrubbing and retention to a group of sites. One site tries each
-      new version first, and a version that fails there is rolled back. A site's own <code>vigil.yaml</code> overrides it.
+      A fleet setting gives sources, scrape targets, scrubbing and retention to a group of nodes. One node tries each
+      new version first, and a version that fails there is rolled back. A node's own <code>vigil.yaml</code> overrides it.
     {/snippet}
     {#snippet test({ id })}
       {@const rollout = rolloutOf(id)}

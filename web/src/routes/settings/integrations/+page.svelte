@@ -1,4 +1,4 @@
-<!-- Settings: the programs that read, receive, change and score this site's events. -->
+<!-- Settings: the programs that read, receive, change and score this node's events. -->
 <script lang="ts">
   import Forwarders from '$lib/integrations/Forwarders.svelte';
   import Models from '$lib/integrations/Models.svelte';
@@ -9,7 +9,7 @@
 </script>
 
 <Page title="Integrations">
-  <p class="muted">Subscriptions, forwarders and plugins are those of {session.node}. All sites share the models.</p>
+  <p class="muted">Subscriptions, forwarders and plugins are those of {session.node}. All nodes share the models.</p>
   <Subscriptions />
   {#if session.can('admin')}<Forwarders />{/if}
   <Plugins />

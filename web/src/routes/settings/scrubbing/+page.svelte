@@ -27,7 +27,7 @@
           <p class="note">Add this to {configFile(data)}. It applies to new events only.</p>
           {#if session.can('admin')}
             <p class="prose">
-              To change scrubbing in the browser, for one site or many, use
+              To change scrubbing in the browser, for one node or many, use
               <a href={href(FLEET_PAGE, { template: 'Scrubbing', new: 1 })}>fleet settings</a>.
             </p>
           {/if}

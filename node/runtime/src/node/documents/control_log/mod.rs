@@ -116,7 +116,7 @@ impl ControlLog {
                 let name = self.members.name(&member);
                 let message = format!("{name} has dated the state of `{document}` so late that nothing can follow it");
                 let hint =
-                    "treat that member as compromised; a copy under another id can be enabled, and a rule silenced";
+                    "treat that member as compromised; a copy under another id can be activated, and a rule silenced";
                 return Err(fail(FailureKind::Conflict, "pinned", &message, hint));
             }
             by_order.entry(written.map_or(now, |written| written.next_order(now))).or_default().push(choice);

@@ -1,1 +1,0 @@
-import"../chunks/BqY3mzgu.js";import{t as e}from"../chunks/Cy7ZOutB.js";function t(t){e(t,{kind:`service`})}export{t as component};
