@@ -6,7 +6,13 @@ use vigil_tests::{Cluster, Release, Site, releases_are_available};
 /// The kind, a document with `ENTRY` in the key's place, the key, its former name, and a value.
 const RENAMED: [[&str; 5]; 6] = [
     ["checks", "{name: A, heartbeat: 0 2 * * *, ENTRY}", "zone", "time_zone", "Asia/Tokyo"],
-    ["status-pages", "{title: A, components: [{name: B}], ENTRY}", "zone", "timezone", "Asia/Tokyo"],
+    [
+        "status-pages",
+        "{title: A, url: 'https://a.example', components: [{name: B}], ENTRY}",
+        "zone",
+        "timezone",
+        "Asia/Tokyo",
+    ],
     ["policies", "{steps: [{person: a, ENTRY}], last_resort: {person: b}}", "next_step_after", "escalate_after", "5m"],
     ["workflows", "{name: A, schedule: 0 2 * * *, workflow: [{wait: 1m}], ENTRY}", "zone", "timezone", "Asia/Tokyo"],
     ["workflows", "{name: A, workflow: [{notify: ops, ENTRY}]}", "if_unattended_after", "escalate_after", "5m"],

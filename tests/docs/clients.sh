@@ -7,7 +7,7 @@ unpacked() { LD_LIBRARY_PATH=$library_path "$CLIENTS/root/$1" "${@:2}"; }
 # Starts rsyslog with the settings on stdin. It reads the socket rsyslog.sock instead of the machine's /dev/log.
 start_rsyslog() {
     {
-        echo "global(workDirectory=\"$PWD\")"
+        echo "global(workDirectory=\"$PWD\" localHostname=\"web-1\")"
         echo "module(load=\"imuxsock\" SysSock.Name=\"$PWD/rsyslog.sock\")"
         cat
     } > rsyslog.conf
@@ -27,3 +27,7 @@ start_syslog_ng() {
         --module-path "$CLIENTS/root/usr/lib/syslog-ng/3.38" &
     eventually test -S syslog-ng.sock
 }
+
+# Runs Python with the SDK of this checkout, and with Flask, which comes with moto's server.
+export PYTHONPATH=$tests/../../sdk/python/src PYTHONDONTWRITEBYTECODE=1
+sdk_python() { "$CLIENTS/venv/bin/python" "$@"; }

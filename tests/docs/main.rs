@@ -1,13 +1,17 @@
 //! Tests that the code blocks of the README and the manual work when pasted.
 //!
 //! Shell blocks are run, page by page, against real nodes. YAML is checked by `vigil config check` or `vigil rules lint`, and
-//! Python is compiled. Queries are run by the tests of their languages. Sample output is not checked, and the settings of
-//! other programs only if a scene runs them. `VIGIL_DOCS_PAGES="a.md b.md"` checks only these pages.
+//! Python is compiled. Queries are run by the tests of their languages. The output in `console` blocks is compared. The
+//! settings of other programs are checked only if a scene runs them.
+//!
+//! `VIGIL_DOCS_PAGES="a.md b.md"` checks only these pages.
 
 mod names;
+mod output;
 mod pages;
 mod sandbox;
 mod shell;
+mod verdicts;
 mod yaml;
 
 use std::process::Command;

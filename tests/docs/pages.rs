@@ -18,9 +18,11 @@ pub(crate) enum Kind {
 
 pub(crate) struct Block {
     kind: Kind,
-    /// Line number of the opening fence.
+    /// Line number of the opening fence, or of a command in a `console` block.
     pub(crate) line: usize,
     pub(crate) text: String,
+    /// What a `console` block shows below this command.
+    pub(crate) output: String,
 }
 
 pub(crate) struct Page {
@@ -74,7 +76,10 @@ fn read(path: &Path) -> Page {
         let (kind, body) = match language {
             "sh" | "bash" => (Kind::Shell, body),
             "" if body.first().is_some_and(|first| first.starts_with("vigil ")) => (Kind::Shell, body),
-            "console" => (Kind::Shell, body.iter().filter_map(|text| text.strip_prefix("$ ")).collect()),
+            "console" => {
+                blocks.extend(commands_of(&name, line, &body));
+                continue;
+            }
             "yaml" => (Kind::Yaml, body),
             "python" => (Kind::Python, body),
             "" | "text" | "json" | "toml" | "ini" | "sql" | "vql" | "logql" | "traceql" => (Kind::Text, body),
@@ -82,7 +87,21 @@ fn read(path: &Path) -> Page {
             "rust" | "typescript" => (Kind::Text, body),
             other => panic!("{name}:{line}: decide here how blocks of `{other}` are checked"),
         };
-        blocks.push(Block { kind, line, text: body.join("\n") + "\n" });
+        blocks.push(Block { kind, line, text: body.join("\n") + "\n", output: String::new() });
     }
     Page { name, blocks }
+}
+
+/// Splits a `console` block into one block for each command.
+fn commands_of(page: &str, fence_line: usize, body: &[&str]) -> Vec<Block> {
+    let mut commands: Vec<Block> = Vec::new();
+    for (line, text) in (fence_line + 1..).zip(body) {
+        if let Some(command) = text.strip_prefix("$ ") {
+            commands.push(Block { kind: Kind::Shell, line, text: format!("{command}\n"), output: String::new() });
+        } else {
+            let command = commands.last_mut().unwrap_or_else(|| panic!("{page}:{line}: output without a command"));
+            command.output.extend([text, "\n"]);
+        }
+    }
+    commands
 }

@@ -1,4 +1,4 @@
-"""Stands in for a notification service at the address HOST:PORT, and prints each body that it receives."""
+"""Stands in for a notification service or an exporter at HOST:PORT, and prints each body that it receives."""
 
 import sys
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -6,10 +6,11 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 class Receiver(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
+        body = b"load 1\n" if self.path == "/metrics" else b"{}"
         self.send_response_only(200)
-        self.send_header("Content-Length", "2")
+        self.send_header("Content-Length", str(len(body)))
         self.end_headers()
-        self.wfile.write(b"{}")
+        self.wfile.write(body)
 
     def do_POST(self) -> None:
         print(self.rfile.read(int(self.headers["Content-Length"])).decode(), flush=True)

@@ -1,23 +1,28 @@
 #!/usr/bin/env bash
 # Runs scene.sh, then blocks/*.sh of the current directory, and fails at the first command that fails.
-# The argument is the vigil program.
+# The argument is the vigil program. Stdin is a socket to verdicts.rs, which judges the files in printed/.
 set -Eo pipefail
-program=$1 tests=${0%/*} where=scene edits=()
+program=$1 tests=${0%/*} where=scene edits=() steps=() sandbox=$PWD
+exec {verdicts}<&0 {transcript}>&1 < /dev/null
 declare -A nodes
-trap 'echo "FAILED ($where) with $?: $BASH_COMMAND"; exit 1' ERR
+fail() {
+    [[ ! -f $printed ]] || cat "$printed"
+    echo "FAILED ($where) with $1: $2"
+    exit 1
+} >&$transcript
+trap 'fail $? "$BASH_COMMAND"' ERR
 
 # For scenes: replaces a placeholder in all blocks. The replacement is expanded when its block runs.
 edit() { edits+=("$1" "$2"); }
 # For scenes: does what the prose says, before each command that begins with a text.
-before() { edit "$1" "$2; $1"; }
+before() { edit "$1" "aside ${#steps[@]}; $1"; steps+=("$2"); }
+# Runs a step of the scene. It prints nothing into the command's output, and is not repeated with the command.
+aside() { if [[ $verdict != repeat ]]; then eval "${steps[$1]}"; fi; } >&$transcript 2>&1
 # For scenes: waits until a command succeeds.
 eventually() { until "$@" > /dev/null 2>&1; do sleep 0.1; done; }
 
 # For scenes: waits until a command prints a text.
 await_output() { until { "${@:2}" 2>&1 || :; } | grep -c -- "$1" > /dev/null; do sleep 0.2; done; }
-# For scenes: waits for an incident with a title. On a loaded machine, events can overtake a rule that was just enabled,
-# so the command that sends them is repeated.
-await_incident() { until vigil alerts | grep -c -- "$1" > /dev/null; do sleep 2; "${@:2}"; done; }
 # For scenes: runs a command that the page shows failing, and fails unless it ends with the given code.
 exits() {
     local status=0
@@ -37,10 +42,18 @@ start_receiver() {
     eventually command curl -sf "http://$1/"
 }
 
-# For scenes: a node with a few events.
+# For scenes: a node with an event, and with the given name or `site-a`.
 start_node() {
-    vigil up
+    vigil up --name "${1:-site-a}"
     echo '{"level":"error","host":"web-1","message":"disk full"}' | vigil ingest -
+}
+
+# For scenes: starts a node with a name, an HTTP address and a peer address, and joins it to the first one. Further
+# arguments are for the invitation. On a loaded machine the inviter may not answer in time, so joining is repeated.
+add_member() {
+    vigil up --name "$1" --data-dir "$1" --http "$2" --listen "$3"
+    vigil invite -q "${@:4}" > ticket
+    eventually vigil join "$(< ticket)" --url "http://$2" --wait
 }
 
 # For scenes: from now on the node needs a token, which stands in for SECRET.
@@ -98,13 +111,25 @@ logcli() { :; }
 python() { :; }
 command -v logger > /dev/null || logger() { :; }
 
+run_and_compare() {
+    local verdict=
+    until [[ $verdict == continue ]]; do
+        [[ ! $verdict ]] || sleep 0.5
+        eval "$text" > "$printed" 2>&1
+        echo "${printed##*/}" >&$verdicts
+        read -r -u "$verdicts" verdict
+    done
+    cat "$printed"
+}
+
 mkdir -p tmp etc/vigil var/log mnt
 source scene.sh
 for block in "$PWD"/blocks/*.sh; do
-    where="block at line $((10#${block: -7:4}))"
+    line=$((10#${block: -7:4}))
+    where="line $line" printed=$sandbox/printed/$line
     # With the end of the last line, which an edit may name.
     text=$(< "$block")$'\n'
     for ((nth = 0; nth < ${#edits[@]}; nth += 2)); do text=${text//"${edits[nth]}"/"${edits[nth + 1]}"}; done
     echo "--- $where"
-    eval "$text"
+    if [[ -f $printed ]]; then run_and_compare; else eval "$text"; fi
 done

@@ -35,11 +35,21 @@ impl Sandbox {
     pub(crate) fn command(&mut self, program: &Path) -> Command {
         let mut command = Command::new(program);
         command.current_dir(self.root()).stdin(Stdio::null()).env_clear();
-        command.env("PATH", std::env::var_os("PATH").unwrap_or_default());
+        command.env("PATH", std::env::var_os("PATH").unwrap_or_default()).env("TZ", "UTC");
         command.env("HOME", self.root()).env("TMPDIR", self.root()).env("VIGIL_DATA_DIR", self.root().join("data"));
         command.env("VIGIL_URL", self.confine("http://127.0.0.1:8080"));
         command.env("VIGIL_HTTP", self.confine("127.0.0.1:8080")).env("VIGIL_LISTEN", self.confine("127.0.0.1:7701"));
         command
+    }
+
+    /// Gives the paths and ports in a text the values that they had before [`Sandbox::confine`].
+    pub(crate) fn restore(&self, text: &str) -> String {
+        let mut restored = text.replace(&*self.root().to_string_lossy(), "");
+        for (original, used) in &self.ports {
+            let (_, port) = original.split_once(':').expect("a machine and a port");
+            restored = restored.replace(&format!("127.0.0.1:{used}"), &format!("127.0.0.1:{port}"));
+        }
+        restored
     }
 
     /// Rewrites absolute paths to lie below the root, and `HOST:PORT` and `--port PORT` to use loopback.

@@ -1,9 +1,12 @@
 //! Runs the shell blocks of a page in order, in one shell (`run.sh`). `scenes/PAGE.sh` performs the steps that the page
 //! describes in prose or assumes.
 
+use std::net::Shutdown;
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
-use std::process::Command;
+use std::process::{Child, Command};
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
@@ -11,6 +14,7 @@ use vigil_tests::vigil_bin;
 
 use crate::pages::{Kind, Page, repository};
 use crate::sandbox::Sandbox;
+use crate::verdicts;
 
 /// Timeout for a page that hangs. A page normally takes seconds.
 const TIME_LIMIT: Duration = Duration::from_secs(600);
@@ -27,12 +31,16 @@ fn clients() -> &'static str {
     })
 }
 
+#[expect(clippy::print_stderr, reason = "a skipped page must say so")]
 pub(crate) fn run(page: &Page) -> Vec<String> {
     let mut sandbox = Sandbox::new();
     for (kind, end) in [(Kind::Shell, "sh"), (Kind::Yaml, "yaml"), (Kind::Python, "py"), (Kind::Text, "txt")] {
         for block in page.blocks_of(kind) {
             let text = sandbox.confine(&block.text);
             sandbox.write(&format!("blocks/{:04}.{end}", block.line), &text);
+            if verdicts::is_compared(page, block) {
+                sandbox.write(&format!("printed/{}", block.line), "");
+            }
         }
     }
     let scene = repository("tests/docs/scenes").join(&page.name).with_extension("sh");
@@ -46,18 +54,37 @@ pub(crate) fn run(page: &Page) -> Vec<String> {
     }
     command.arg(repository("tests/docs/run.sh")).arg(vigil_bin()).process_group(0);
     let command = command.stdout(output.try_clone().expect("a file can be shared")).stderr(output);
-    let mut shell = command.spawn().expect("there is bash");
+    let (socket, shells_end) = UnixStream::pair().expect("sockets are available");
+    let shell = command.stdin(OwnedFd::from(shells_end)).spawn().expect("there is bash");
+    let (has_succeeded, mut complaints) = std::thread::scope(|scope| {
+        let judge = scope.spawn(|| verdicts::serve(page, &mut sandbox, &socket));
+        let has_succeeded = finish(shell);
+        socket.shutdown(Shutdown::Both).expect("it is connected");
+        (has_succeeded, judge.join().expect("comparing does not panic"))
+    });
+    let output = last_output(&sandbox);
+    if !has_succeeded {
+        complaints.push(format!("{}:\n{output}", page.name));
+    } else if let Some(reason) = output.lines().last().and_then(|line| line.strip_prefix("skipped: ")) {
+        eprintln!("skipped: {}: {reason}", page.name);
+    }
+    complaints
+}
+
+/// Waits for the shell, ends all that it has started, and returns whether it succeeded.
+fn finish(mut shell: Child) -> bool {
     let begun = Instant::now();
     while shell.try_wait().expect("a child can be asked").is_none() && begun.elapsed() < TIME_LIMIT {
         std::thread::sleep(Duration::from_millis(50));
     }
     // The nodes are in the shell's process group.
     Command::new("kill").args(["-KILL", "--", &format!("-{}", shell.id())]).output().expect("kill exists");
-    if shell.wait().expect("it has ended").success() {
-        return Vec::new();
-    }
+    shell.wait().expect("it has ended").success()
+}
+
+fn last_output(sandbox: &Sandbox) -> String {
     let output = std::fs::read(sandbox.root().join("output")).expect("readable");
     let output = String::from_utf8_lossy(&output);
     let lines: Vec<&str> = output.lines().collect();
-    vec![format!("{}:\n{}", page.name, lines[lines.len().saturating_sub(SHOWN)..].join("\n"))]
+    lines[lines.len().saturating_sub(SHOWN)..].join("\n")
 }

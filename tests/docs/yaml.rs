@@ -47,7 +47,7 @@ fn problems(sandbox: &mut Sandbox, text: &str) -> Option<String> {
         _ if key.starts_with("- ") => (["config", "check"], "pipeline:\n", "  "),
         // Test cases need their rule, so the commands of their page run them.
         "rule_files" => return None,
-        "policy" => (["workflows", "check"], "", ""),
+        "name" => (["workflows", "check"], "", ""),
         "title" | "groups" => (["rules", "lint"], "", ""),
         _ => (["config", "check"], "", ""),
     };

@@ -7,7 +7,5 @@ relp=127.0.0.1:2514
 connect_rsyslog() { start_rsyslog < <(block_with omrelp | sed "s/\"2514\"/\"${relp#*:}\"/"); }
 logger() { command logger --socket rsyslog.sock "$@"; }
 before "logger --tag backup 'nightly" connect_rsyslog
-before "vigil query 'nightly backup'" 'await_output started vigil query nightly'
-edit 'left on device'\' 'left on device'\''; await_incident backup logger --tag backup failed'
 before 'vigil alerts why' 'eventually grep "The backup failed" notifications'
 edit INCIDENT '$(first_id alerts)'

@@ -1,8 +1,6 @@
 with_clients
 block_with 'Flask(__name__)' > shop.py
-# Flask comes with moto's server.
-export PYTHONPATH=$tests/../../sdk/python/src PYTHONDONTWRITEBYTECODE=1
-python() { "$CLIENTS/venv/bin/python" "$@"; }
+python() { sdk_python "$@"; }
 flask() { exec "$CLIENTS/venv/bin/python" -m flask "$@"; }
 edit '2>&1 &' '2>&1 & application=$!; eventually grep Running flask.log'
 edit 'curl http://127.0.0.1:5000/orders/8' 'command curl -sS http://127.0.0.1:5000/orders/8'
@@ -11,7 +9,7 @@ before "vigil query '* |" 'await_output ben vigil query "action.category:API | f
 # The first verification follows the application's stop, and the second one the edit.
 verify() {
     if [[ $application ]]; then
-        kill "$application" && wait "$application"
+        { kill "$application" && wait "$application"; } 2> /dev/null
         application=
         python -m vigil verify
     else

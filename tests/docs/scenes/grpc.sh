@@ -1,15 +1,15 @@
 with_clients
+real=$CLIENTS/grpcurl/bin/grpcurl
+[[ -x $real ]] || { echo 'skipped: scripts/clients could not fetch grpcurl'; exit 0; }
 start_node
 
 grpcurl() {
-    local real=$CLIENTS/grpcurl/bin/grpcurl
-    # scripts/clients has warned if it could not fetch the program.
-    [[ -x $real ]] || return 0
     case ${!#} in
         */Tail) briefly "$real" "$@" ;;
         */Subscribe)
             "$real" "$@" > delivered &
-            eventually grep '"batch"' delivered
+            eventually grep '^}' delivered
+            sed 's/"batch": ".*"/"batch": "BATCH"/; \|^}|q' delivered
             ;;
         */Acknowledge) "$real" "${@/BATCH/$(grep '"batch"' delivered | cut -d\" -f4)}" ;;
         *) "$real" "$@" ;;

@@ -3,6 +3,4 @@ vigil up
 await_output 'job' vigil promql node_memory_MemAvailable_bytes
 # The node has looked at the processes once, so the next is new to it.
 await_output 'may be missed' curl "http://$VIGIL_HTTP/v1/status"
-sleep 60 &
-await_output 'sleep 60' vigil query 'event.action:=process_started'
-kill $!
+sleep 321 &

@@ -10,4 +10,4 @@ block_with 'title: Many bots' > bots.yml
 cp "$tests/../../ingest/scoring/python/example/traffic.py" .
 edit 'python3 -m venv venv && venv/bin/pip' ':'
 edit 'venv/bin/python train.py' 'echo 1 > linear.onnx; echo 2 > forest.onnx'
-start_node
+vigil up --name shop

@@ -1,5 +1,5 @@
 printf 'alerts:\n  receivers:\n' > vigil.yaml
-for name in ana ben cy ops; do printf '    %s: {command: "%s"}\n' "$name" "$(type -P true)" >> vigil.yaml; done
+for name in ana ben bo cy di eli ops; do printf '    %s: {command: "%s"}\n' "$name" "$(type -P true)" >> vigil.yaml; done
 start_node
 
 # The preview shows Ana, whoever the rotation has on call today.

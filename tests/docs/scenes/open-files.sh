@@ -1,3 +1,3 @@
 printf 'lake: {to: "file:///mnt/lake"}\n' > vigil.yaml
 mkdir /mnt/lake
-vigil up
+vigil up --name hq

@@ -3,10 +3,10 @@ printf 'alerts: {receivers: {ops: {webhook: "http://127.0.0.1:9080/hook"}}, rout
 printf 'storage:\n  max_disc: 100GiB\n' > edited.yaml
 vigil up --name site-a
 printf 'title: Errors\nid: errors\nquery: level:error\nwindow: 1h\nwhen: count > 0\n' > rule.yml
-vigil rules import rule.yml --enable
+vigil rules import rule.yml --activate
 echo '{"level":"error","host":"web-1","message":"disk full"}' > error.json
 vigil ingest error.json
-await_incident Errors vigil ingest error.json
+await_output Errors vigil alerts
 vigil token create me --role admin > admin.secret
 as_admin() { VIGIL_TOKEN_FILE=admin.secret vigil "$@"; }
 as_admin token create agents --role writer > agents.token
@@ -20,7 +20,8 @@ start_full_node() {
     nodes[127.0.0.1:8082]=$!
     await_output 'no space' vigil status --url http://127.0.0.1:8082
 }
-edit 'vigil health --for' 'start_full_node; exits 1 vigil health --url http://127.0.0.1:8082 --for'
+before 'vigil health --for' start_full_node
+edit 'vigil health --for' 'exits 1 vigil health --url http://127.0.0.1:8082 --for'
 
 # On a loaded machine the inviter may not answer in time, so both joins are repeated.
 join_at() { vigil join - --url "$@" < ticket; }
@@ -31,10 +32,11 @@ lose_peer() {
     stop_node 127.0.0.1:8081
     await_output offline as_admin peers
 }
-edit 'as_admin peers'$'\n' 'lose_peer; as_admin peers'$'\n'
+before 'as_admin peers'$'\n' lose_peer
 
 start_new_node() { vigil up --name site-c --data-dir c --http 127.0.0.1:8082 --listen 127.0.0.1:7705; }
-edit 'vigil join - < ticket' 'start_new_node; await_output ticket_used join_at http://127.0.0.1:8082'
+before 'vigil join - < ticket' 'start_new_node; await_output ticket_used join_at http://127.0.0.1:8082'
+edit 'vigil join - < ticket' 'exits 1 join_at http://127.0.0.1:8082'
 
 incident() { as_admin alerts | grep Errors | cut -d' ' -f1 | grep .; }
 before 'as_admin alerts why' 'await_output ops as_admin alerts why "$(incident)"'
