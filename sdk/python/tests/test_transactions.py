@@ -70,6 +70,27 @@ def test_update_that_is_rolled_back(database: sa.Engine) -> None:
     assert_trail(database, {1: "SUCCESS"})
 
 
+@only("postgresql")
+@pytest.mark.parametrize(
+    ("statement", "status"),
+    [
+        ("SELECT 1; INSERT INTO items VALUES (1)", "ROLLED_BACK"),
+        ("SET LOCAL lock_timeout = 5; /* it's next */ DELETE FROM items; SELECT ''", "ROLLED_BACK"),
+        ("SELECT n INTO copies FROM items", "ROLLED_BACK"),
+        ("INSERT INTO items VALUES (1); ROLLBACK", "UNKNOWN"),
+        ("INSERT INTO items VALUES (1); COMMIT; BEGIN", "UNKNOWN"),
+        ("INSERT INTO items VALUES (1); COMMIT;", "SUCCESS"),
+        ("DO $a$ BEGIN DELETE FROM items; END $a$; SELECT 1", "ROLLED_BACK"),
+        ("SELECT '; DELETE INTO' FROM items;", "SUCCESS"),
+    ],
+)
+def test_change_that_the_first_word_does_not_show(database: sa.Engine, statement: str, status: str) -> None:
+    with database.connect() as connection:
+        connection.exec_driver_sql(statement)
+        connection.rollback()
+    assert [event.action.result.status for event in AuditQuery.search(category="DATABASE")] == [status]
+
+
 @pytest.mark.parametrize("ending", ["close", "invalidate", "forget", "ROLLBACK", "COMMIT"])
 def test_other_ends_of_a_transaction(database: sa.Engine, ending: str) -> None:
     connection = database.connect()

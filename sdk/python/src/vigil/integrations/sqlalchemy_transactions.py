@@ -21,6 +21,9 @@ _PREPARED = "vigil_prepared_transaction"
 
 _VERB = re.compile(r"(?:[\s(]|--[^\n]*\n|/\*[^*]*\*/)*([A-Za-z]+)")
 _CHANGING_WORD = re.compile(r"\b(?:insert|update|delete|merge)\b", re.IGNORECASE)
+_INTO = re.compile(r"\binto\b", re.IGNORECASE)
+# One that is not closed takes the rest, so that no text is scanned twice.
+_QUOTE_OR_COMMENT = re.compile(r"""(['"`]|\$\w*\$).*?(?:\1|\Z)|--[^\n]*|/\*.*?(?:\*/|\Z)""", re.DOTALL)
 _LAST_NAME = re.compile(r"([\w$]+)\W*\Z")
 _TO_SAVEPOINT = re.compile(r"\s+(?:\w+\s+)?to\s", re.IGNORECASE)
 _TO_SAVEPOINT_IN_MSSQL = re.compile(r"\s+tran\w*\s+\S", re.IGNORECASE)
@@ -128,13 +131,18 @@ class Transactions:
             _end(pooled, Fate.SUCCESS)
         elif transaction:
             self._follow(pooled, transaction, verb, rest)
-        if records and not commits and _changes(verb, rest) and _is_uncommitted(connection, pooled):
+        parts = _split(statement)
+        is_mixed = not commits and _hides_an_ending(parts)
+        changes = records and not commits and any(_changes(*part) for part in parts)
+        if changes and (is_mixed or _is_uncommitted(connection, pooled)):
             transaction = _info(pooled).get(_CURRENT) or _info(pooled).setdefault(_CURRENT, Transaction())
             transaction.was_seen_open |= _state(pooled) is _State.OPEN
             transaction.hold(engine, records)
         else:
             for record in records:
                 engine.submit(record)
+        if is_mixed:
+            _end(pooled, Fate.UNKNOWN, "one of several statements that were sent together ended the transaction")
 
     def failed(self, connection: Any, statement: str, error: BaseException) -> None:
         pooled = _pooled(connection)
@@ -254,8 +262,21 @@ def _savepoint_name(rest: str) -> str:
     return name[1].lower() if name else ""
 
 
+def _split(text: str) -> list[tuple[str, str]]:
+    """Return the verb and the rest of each statement. Some drivers take several at once."""
+    return [verb_of(part) for part in _QUOTE_OR_COMMENT.sub(" ", text).split(";") if part.strip()]
+
+
+def _hides_an_ending(parts: list[tuple[str, str]]) -> bool:
+    """Whether the state of the connection after several statements does not tell what became of each."""
+    later_verbs = [verb for verb, _ in parts[1:]]
+    return "ROLLBACK" in later_verbs or "ABORT" in later_verbs or "COMMIT" in later_verbs[:-1]
+
+
 def _changes(verb: str, rest: str) -> bool:
     """A rollback does not undo that somebody has read data."""
+    if verb in ("SELECT", "WITH") and _INTO.search(rest):
+        return True
     if verb in ("WITH", "EXPLAIN"):
         return bool(_CHANGING_WORD.search(rest))
     return verb not in _READING and verb not in _CONTROLLING
