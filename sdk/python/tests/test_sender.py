@@ -81,6 +81,27 @@ def test_gunicorn_with_gevent_and_preload(serve: Callable[..., Server], shared_n
     assert (server.process.returncode, topic.stored()) == (0, list(range(-1, 200)))
 
 
+def test_gunicorn_replaces_a_worker_while_the_node_is_down(
+    serve: Callable[..., Server], unreachable: Topic, capfd: pytest.CaptureFixture[str]
+) -> None:
+    application = """
+        def app(environ, start_response):
+            if environ["PATH_INFO"] == "/logs":
+                send(1)
+            start_response("200 OK", [])
+            return [b"true"]
+        """
+    Path("shop.py").write_text(unreachable.create + textwrap.dedent(application))
+    options = ["--max-requests", "1", "--timeout", "25", "--bind", "127.0.0.1:{port}"]
+    options += ["--no-control-socket"] if sys.version_info >= (3, 10) else []
+    server = serve(sys.executable, "-m", "gunicorn", *options, "shop:app")
+    assert server.call("/logs")
+    assert server.call("/")
+    printed = capfd.readouterr().err
+    assert "1 events unconfirmed" in printed
+    assert "WORKER TIMEOUT" not in printed
+
+
 def test_uvicorn_sends_what_is_logged_while_it_shuts_down(serve: Callable[..., Server], topic: Topic) -> None:
     application = """
         import contextlib, fastapi

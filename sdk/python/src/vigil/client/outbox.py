@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import sys
 import time
 import uuid
 from collections import Counter, deque
@@ -322,4 +323,6 @@ class Outbox:
 
 
 def _seconds_to_deliver() -> float:
-    return _SIGTERM_SECONDS if lifecycle.got_sigterm() else CLOSE_SECONDS
+    # gunicorn replaces a worker only once it has ended, and aborts one that takes 30 seconds.
+    is_worker = "gunicorn.workers.base" in sys.modules
+    return _SIGTERM_SECONDS if lifecycle.got_sigterm() or is_worker else CLOSE_SECONDS
