@@ -80,6 +80,9 @@ def test_update_that_is_rolled_back(database: sa.Engine) -> None:
         ("INSERT INTO items VALUES (1); ROLLBACK", "UNKNOWN"),
         ("INSERT INTO items VALUES (1); COMMIT; BEGIN", "UNKNOWN"),
         ("INSERT INTO items VALUES (1); COMMIT;", "SUCCESS"),
+        ("INSERT INTO items VALUES (1); END; BEGIN", "UNKNOWN"),
+        ("INSERT INTO items VALUES (1); COMMIT AND CHAIN", "UNKNOWN"),
+        (r"SELECT E'it\'s'; DELETE FROM items", "ROLLED_BACK"),
         ("DO $a$ BEGIN DELETE FROM items; END $a$; SELECT 1", "ROLLED_BACK"),
         ("SELECT '; DELETE INTO' FROM items;", "SUCCESS"),
     ],
@@ -89,6 +92,22 @@ def test_change_that_the_first_word_does_not_show(database: sa.Engine, statement
         connection.exec_driver_sql(statement)
         connection.rollback()
     assert [event.action.result.status for event in AuditQuery.search(category="DATABASE")] == [status]
+
+
+@only("postgresql")
+def test_commit_among_statements_that_fail(database: sa.Engine) -> None:
+    with database.connect() as connection:
+        insert(connection, 1)
+        with pytest.raises(sa.exc.DataError):
+            connection.exec_driver_sql("SELECT 1; COMMIT; SELECT 1/0")
+    assert statuses() == {1: "UNKNOWN"}
+
+
+@only("mariadb")
+def test_reading_into_a_variable_is_not_undone(database: sa.Engine) -> None:
+    with database.connect() as connection:
+        connection.exec_driver_sql("SELECT count(*) INTO @n FROM items")
+    assert [event.action.result.status for event in AuditQuery.search(action_type="SELECT")] == ["SUCCESS"]
 
 
 @pytest.mark.parametrize("ending", ["close", "invalidate", "forget", "ROLLBACK", "COMMIT"])

@@ -21,9 +21,11 @@ _PREPARED = "vigil_prepared_transaction"
 
 _VERB = re.compile(r"(?:[\s(]|--[^\n]*\n|/\*[^*]*\*/)*([A-Za-z]+)")
 _CHANGING_WORD = re.compile(r"\b(?:insert|update|delete|merge)\b", re.IGNORECASE)
-_INTO = re.compile(r"\binto\b", re.IGNORECASE)
+_INTO_TABLE = re.compile(r"\binto\s(?!\s*(?:outfile\b|dumpfile\b|@))", re.IGNORECASE)
 # One that is not closed takes the rest, so that no text is scanned twice.
-_QUOTE_OR_COMMENT = re.compile(r"""(['"`]|\$\w*\$).*?(?:\1|\Z)|--[^\n]*|/\*.*?(?:\*/|\Z)""", re.DOTALL)
+_QUOTE_OR_COMMENT = re.compile(
+    r"""\b[eE]'(?:\\.|[^'\\])*'?|(['"`]|\$\w*\$).*?(?:\1|\Z)|--[^\n]*|/\*.*?(?:\*/|\Z)""", re.DOTALL
+)
 _LAST_NAME = re.compile(r"([\w$]+)\W*\Z")
 _TO_SAVEPOINT = re.compile(r"\s+(?:\w+\s+)?to\s", re.IGNORECASE)
 _TO_SAVEPOINT_IN_MSSQL = re.compile(r"\s+tran\w*\s+\S", re.IGNORECASE)
@@ -37,6 +39,7 @@ _MYSQL_INCOMPLETE_ROLLBACK = 1196
 _MYSQL_DEADLOCK = 1213
 
 _BYPASSED = "the transaction was ended outside SQLAlchemy"
+_MIXED = "one of several statements that were sent together may have ended the transaction"
 
 
 class _State(enum.Enum):
@@ -133,8 +136,8 @@ class Transactions:
             self._follow(pooled, transaction, verb, rest)
         parts = _split(statement)
         is_mixed = not commits and _hides_an_ending(parts)
-        changes = records and not commits and any(_changes(*part) for part in parts)
-        if changes and (is_mixed or _is_uncommitted(connection, pooled)):
+        changes = _changes(verb, rest) or any(_changes(*part) or _selects_into(*part) for part in parts)
+        if records and not commits and changes and (is_mixed or _is_uncommitted(connection, pooled)):
             transaction = _info(pooled).get(_CURRENT) or _info(pooled).setdefault(_CURRENT, Transaction())
             transaction.was_seen_open |= _state(pooled) is _State.OPEN
             transaction.hold(engine, records)
@@ -142,7 +145,7 @@ class Transactions:
             for record in records:
                 engine.submit(record)
         if is_mixed:
-            _end(pooled, Fate.UNKNOWN, "one of several statements that were sent together ended the transaction")
+            _end(pooled, Fate.UNKNOWN, _MIXED)
 
     def failed(self, connection: Any, statement: str, error: BaseException) -> None:
         pooled = _pooled(connection)
@@ -152,7 +155,9 @@ class Transactions:
         transaction.had_error = True
         verb, rest = verb_of(statement)
         is_deadlock = self._dialect.name in _MYSQL and error.args[:1] == (_MYSQL_DEADLOCK,)
-        if verb in ("COMMIT", "END"):
+        if _hides_an_ending(_split(statement)):
+            _end(pooled, Fate.UNKNOWN, _MIXED)
+        elif verb in ("COMMIT", "END"):
             self._commit_failed(pooled, error)
         elif self._commits_by_itself(verb, rest):
             _end(pooled, Fate.UNKNOWN, "a failed statement may have committed the transaction")
@@ -269,14 +274,21 @@ def _split(text: str) -> list[tuple[str, str]]:
 
 def _hides_an_ending(parts: list[tuple[str, str]]) -> bool:
     """Whether the state of the connection after several statements does not tell what became of each."""
-    later_verbs = [verb for verb, _ in parts[1:]]
-    return "ROLLBACK" in later_verbs or "ABORT" in later_verbs or "COMMIT" in later_verbs[:-1]
+    for number, (verb, rest) in enumerate(parts[1:], start=2):
+        goes_on = number < len(parts) or "CHAIN" in rest.upper()
+        # `END IF` and the like belong to a procedure.
+        commits = verb == "COMMIT" or (verb == "END" and not rest.strip())
+        if verb in ("ROLLBACK", "ABORT") or (commits and goes_on):
+            return True
+    return False
+
+
+def _selects_into(verb: str, rest: str) -> bool:
+    return verb in ("SELECT", "WITH") and bool(_INTO_TABLE.search(rest))
 
 
 def _changes(verb: str, rest: str) -> bool:
     """A rollback does not undo that somebody has read data."""
-    if verb in ("SELECT", "WITH") and _INTO.search(rest):
-        return True
     if verb in ("WITH", "EXPLAIN"):
         return bool(_CHANGING_WORD.search(rest))
     return verb not in _READING and verb not in _CONTROLLING
