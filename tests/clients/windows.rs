@@ -266,6 +266,17 @@ fn bookmarks_belong_to_certificates_and_survive_a_crash() {
 }
 
 #[test]
+fn events_that_a_machine_has_overwritten_are_reported() {
+    let collector = Collector::start();
+    let mut machine = collector.machine("ws1");
+    for record in [1, 2, 500, 501] {
+        machine.send(record, &[item(&process(record, "a"))]);
+    }
+    let skipped = format!("ws1 has passed over the records 3 to 499 of {SYSMON}");
+    assert_fields(&one(collector.site(), "event.action:=events_skipped"), &[("message", json!(skipped))]);
+}
+
+#[test]
 fn flawed_events_are_kept_and_losses_are_reported() {
     let collector = Collector::start();
     let site = collector.site();

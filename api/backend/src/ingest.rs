@@ -35,6 +35,11 @@ pub trait IngestBackend: Send + Sync {
         true
     }
 
+    /// Resolves once all that [`Self::submit`] has accepted is on disk.
+    fn sync(&self) -> Boxed<'static, Result<(), Refusal>> {
+        Box::pin(async { Ok(()) })
+    }
+
     /// Looks up the row stored under an idempotency key.
     fn idempotency(&self, key: Hash) -> Boxed<'static, Result<Option<IdempotencyRow>, Refusal>>;
 

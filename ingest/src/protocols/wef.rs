@@ -20,7 +20,7 @@ pub enum Notice {
     Heartbeat,
     /// The machine has left out this many events.
     Dropped(u64),
-    /// The machine has started at the end of a channel instead of at its bookmark.
+    /// The machine has not continued at its bookmark, as when it has overwritten those records.
     Skipped(Skip),
     /// The machine has stopped the subscription, for this reason.
     Ended(String),

@@ -34,6 +34,9 @@ pub trait Intake: Send + Sync + 'static {
         Box::pin(async { Err(NotStored::Refused("this intake runs no plugins".into())) })
     }
 
+    /// Resolves once the stored records would survive a power cut, even if the node syncs only at intervals.
+    fn sync(&self) -> Submitted;
+
     /// Returns the current time.
     fn now(&self) -> Timestamp;
 

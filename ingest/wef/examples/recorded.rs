@@ -75,7 +75,7 @@ fn respond(request: &Request<'_>) -> Vec<u8> {
         return request.acknowledgement();
     }
     let query = "<QueryList><Query Id='0'><Select Path='System'>*</Select></Query></QueryList>".to_owned();
-    let subscription = Subscription { name: "main".to_owned(), query };
+    let subscription = Subscription { name: "main".to_owned(), query, is_filtered: true };
     let bookmark = "<BookmarkList><Bookmark Channel='System' RecordId='1' IsCurrent='true'/></BookmarkList>";
     let offers = [Offer { subscription: &subscription, start: Start::After(Bookmark(bookmark.to_owned())) }];
     request.enumeration(&Settings::default(), Origin { authority: "logs:5986", issuer: "00" }, &offers)

@@ -22,6 +22,13 @@ impl Item<'_> {
     pub fn is_fresh_start(&self) -> bool {
         matches!(self, Item::Event(xml) if xml.contains("<SubscriptionBookmarkEvent>"))
     }
+
+    /// Returns the channel of an event, and its number there. Both come before anything that a program has logged.
+    pub(crate) fn position(&self) -> Option<(&str, u64)> {
+        let Item::Event(xml) = self else { return None };
+        let text_after = |tag: &str| Some(xml.split_once(tag)?.1.split_once('<')?.0);
+        Some((text_after("<Channel>")?, text_after("<EventRecordID>")?.parse().ok()?))
+    }
 }
 
 /// Splits the text after the start tag of a batch, whose name is `list`, such as `w:Events`.

@@ -34,6 +34,8 @@ pub struct Subscription {
     pub name: String,
     /// A well-formed `QueryList`.
     pub query: String,
+    /// Whether it may leave out events of its channels.
+    pub is_filtered: bool,
 }
 
 /// Why a `query` cannot be sent.
@@ -132,7 +134,8 @@ impl Subscription {
             }
         };
         options.finish();
-        Subscription { name, query }
+        let is_filtered = query != query_list(&channels, "*");
+        Subscription { name, query, is_filtered }
     }
 }
 

@@ -72,6 +72,21 @@ proptest! {
 }
 
 #[test]
+fn missing_numbers_between_two_bookmarks_are_gaps() {
+    let bookmark = |record: u64| Bookmark(format!("<Bookmark Channel='security' RecordId='{record}'/>"));
+    let event =
+        |record: u64| Item::Event(format!("<EventRecordID>{record}</EventRecordID><Channel>Security</Channel>").into());
+    let gaps = |batch: &[Item<'_>], last: u64| -> Vec<(u64, u64)> {
+        bookmark(last).gaps_in(batch, &bookmark(10)).iter().map(|gap| (gap.first, gap.last)).collect()
+    };
+    assert_eq!(gaps(&[20, 21, 500].map(event), 500), [(11, 19), (22, 499)]);
+    assert_eq!(gaps(&[7, 11, 9_000, 12].map(event), 12), [], "a repeated and a forwarded event");
+    assert_eq!(gaps(&[1, 2].map(event), 2), [], "a cleared log");
+    assert_eq!(gaps(&[Item::Dropped(1), event(12)], 12), []);
+    assert_eq!(gaps(&[Item::Event("<Eve".into()), event(12)], 12), []);
+}
+
+#[test]
 fn schemes_share_the_history_until_a_reset() {
     let verbatim = "111111111 0110  01100001 11111111 0";
     let flush = "111111111 0000  000000000000000000000";
@@ -156,7 +171,7 @@ fn an_acknowledgement_repeats_the_ids_exactly() {
 
 /// Returns a well-formed list of one subscription, and its version.
 fn offered(settings: &Settings, query: &str, start: Start) -> (String, String) {
-    let subscription = Subscription { name: "main".to_owned(), query: query.to_owned() };
+    let subscription = Subscription { name: "main".to_owned(), query: query.to_owned(), is_filtered: true };
     let text = envelope("http://schemas.xmlsoap.org/ws/2004/09/enumeration/Enumerate", "", "");
     let origin = Origin { authority: "logs:5986", issuer: "AB12" };
     let offers = [Offer { subscription: &subscription, start }];

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use vigil_ingest::protocols::wef::{Forwarded, Notice};
 use vigil_model::Timestamp;
-use vigil_wef::{Bookmark, Item, Message, Offer, Origin, Request, Settings, Start, Subscription};
+use vigil_wef::{Bookmark, Item, Message, Offer, Origin, Request, Settings, Skip, Start, Subscription};
 
 use super::Failure;
 use super::bookmarks::{BookmarkFile, Found, Saved};
@@ -55,7 +55,8 @@ impl Exchange<'_> {
         let now = self.job.now();
         let last_heartbeat = Timestamp(before.as_ref().map_or(0, |saved| saved.heartbeat_ns));
         let beats = self.is_heartbeat_due(last_heartbeat, now);
-        let mut notices = self.skips(before);
+        let skips = before.map(|saved| self.skips(subscription, &Bookmark(saved.bookmark))).unwrap_or_default();
+        let mut notices: Vec<Notice> = skips.into_iter().map(Notice::Skipped).collect();
         notices.extend(beats.then_some(Notice::Heartbeat));
 
         let mut batcher = Batcher::new(self.job);
@@ -63,6 +64,7 @@ impl Exchange<'_> {
         batcher.flush(&mut self.job.clone()).await?;
 
         if let Some(Bookmark(bookmark)) = self.request.bookmark.clone() {
+            self.job.intake.sync().await?;
             let heartbeat = if beats { now } else { last_heartbeat };
             file.write(Saved { machine: self.machine.name.clone(), bookmark, heartbeat_ns: heartbeat.0 }).await?;
         }
@@ -78,14 +80,14 @@ impl Exchange<'_> {
         }
     }
 
-    /// Machines have been seen to disregard their bookmark, and to start at the end of their channels.
-    fn skips(&self, before: Option<Saved>) -> Vec<Notice> {
-        let starts_afresh = matches!(self.items(), [only] if only.is_fresh_start());
-        match (&self.request.bookmark, before) {
-            (Some(bookmark), Some(before)) if starts_afresh => {
-                bookmark.skips_since(&Bookmark(before.bookmark)).into_iter().map(Notice::Skipped).collect()
-            }
-            _ => Vec::new(),
+    /// A full log overwrites events that were not sent. Machines have also been seen to disregard their bookmark, and to
+    /// start at the end of their channels.
+    fn skips(&self, subscription: &Subscription, before: &Bookmark) -> Vec<Skip> {
+        let Some(bookmark) = &self.request.bookmark else { return Vec::new() };
+        match self.items() {
+            [only] if only.is_fresh_start() => bookmark.skips_since(before),
+            _ if subscription.is_filtered => Vec::new(),
+            items => bookmark.gaps_in(items, before),
         }
     }
 

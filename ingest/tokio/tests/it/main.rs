@@ -35,6 +35,7 @@ pub(crate) struct RecordingIntake {
     records: Arc<Mutex<Vec<Records>>>,
     held: watch::Sender<bool>,
     refuses: Arc<AtomicBool>,
+    pub(crate) fails_to_sync: AtomicBool,
     waiting: Arc<AtomicUsize>,
     since: Instant,
     /// Milliseconds by which the clock was advanced.
@@ -49,6 +50,7 @@ impl RecordingIntake {
             records: Arc::default(),
             held,
             refuses: Arc::default(),
+            fails_to_sync: AtomicBool::new(false),
             waiting: Arc::default(),
             since: Instant::now(),
             ahead: AtomicU64::new(0),
@@ -143,6 +145,11 @@ impl Intake for RecordingIntake {
             kept.lock().expect("no thread panicked").push(records);
             Ok(())
         })
+    }
+
+    fn sync(&self) -> Submitted {
+        let fails = self.fails_to_sync.load(Ordering::Relaxed);
+        Box::pin(async move { if fails { Err(NotStored::Refused("the sync failed".into())) } else { Ok(()) } })
     }
 
     fn now(&self) -> Timestamp {

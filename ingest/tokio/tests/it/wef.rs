@@ -1,6 +1,7 @@
 //! Tests that a batch of Windows Event Forwarding moves its bookmark, and is acknowledged, only once it is stored.
 
 use std::path::Path;
+use std::sync::atomic::Ordering;
 
 use http_body_util::{BodyExt, Full};
 use hyper::body::Bytes;
@@ -19,7 +20,7 @@ struct Machine {
 }
 
 fn subscription() -> Subscription {
-    Subscription { name: "main".to_owned(), query: "<QueryList/>".to_owned() }
+    Subscription { name: "main".to_owned(), query: "<QueryList/>".to_owned(), is_filtered: true }
 }
 
 fn envelope(action: &str, header: &str, body: &str) -> String {
@@ -98,6 +99,9 @@ async fn a_bookmark_moves_only_when_its_events_are_stored() {
     assert_eq!(machine.send(batch("refused")).await, StatusCode::SERVICE_UNAVAILABLE);
     assert_eq!(machine.problem(), "localhost: a batch was not stored: the store is broken");
     kept.refuse(false);
+    kept.fails_to_sync.store(true, Ordering::Relaxed);
+    assert_eq!(machine.send(batch("unsynced")).await, StatusCode::SERVICE_UNAVAILABLE);
+    kept.fails_to_sync.store(false, Ordering::Relaxed);
     assert_eq!(machine.send(batch("cut").replace("</s:Envelope>", "")).await, StatusCode::BAD_REQUEST);
     let elsewhere = machine.post("/wsman/subscriptions/other", batch("elsewhere")).await;
     assert_eq!(elsewhere.expect("a response").0, StatusCode::NOT_FOUND);

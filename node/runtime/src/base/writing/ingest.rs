@@ -74,6 +74,18 @@ impl IngestBackend for Ingest {
         self.sync == Sync::Always
     }
 
+    fn sync(&self) -> Boxed<'static, Result<(), Refusal>> {
+        if self.acknowledged_is_durable() {
+            return Box::pin(async { Ok(()) });
+        }
+        let store = self.store.clone();
+        Box::pin(async move {
+            let synced = blocking(move || store.sync()).await;
+            let synced = synced.map_err(|error| Refusal::Store(error.to_string()))?;
+            synced.map_err(|error| Refusal::Store(error.to_string()))
+        })
+    }
+
     fn idempotency(&self, key: Hash) -> Boxed<'static, Result<Option<IdempotencyRow>, Refusal>> {
         let store = self.store.clone();
         Box::pin(async move {

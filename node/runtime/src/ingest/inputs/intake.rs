@@ -31,6 +31,11 @@ impl Intake for NodeIntake {
         Box::pin(async move { submit_through(&*backend, Some(transforms), class, records).await })
     }
 
+    fn sync(&self) -> Submitted {
+        let synced = self.0.ingest().sync();
+        Box::pin(async move { synced.await.map_err(|refusal| NotStored::Refused(refusal.into())) })
+    }
+
     fn affordable_connections(&self, allowed: usize) -> usize {
         crate::base::os::open_files::connections(allowed)
     }
