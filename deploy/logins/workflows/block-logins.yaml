@@ -2,4 +2,4 @@ name: Block password guessing
 conditions:
   - rule:in(ssh-logins, web-logins)
 workflow:
-  - action: {verb: block, target: "{{ labels.src_ip }}", for: 10m, mode: automatic, sites: all}
+  - action: {verb: block, target: "{{ labels.src_ip }}", for: 10m, level: automatic, sites: all}

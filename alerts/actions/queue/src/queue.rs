@@ -306,7 +306,8 @@ pub(crate) fn applied_ms(entry: &Entry) -> Option<i64> {
 }
 
 fn lost_to(winner: &Entry) -> String {
-    format!("the workflow `{}` asks for the less intrusive action {}", winner.request().policy, short(winner.id()))
+    // Members of every release compare this text with the stored one, so its wording must stay.
+    format!("the policy `{}` asks for the less intrusive action {}", winner.request().policy, short(winner.id()))
 }
 
 /// Other actions are named by id, so that their targets stay in their own records.

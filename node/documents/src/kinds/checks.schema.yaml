@@ -70,7 +70,7 @@ oneOf:
     required: [heartbeat]
     properties:
       heartbeat: {title: Period or cron expression, description: How often the job calls. A period is like 1h., type: string, examples: ["0 2 * * *"]}
-      zone: {title: Time zone of the expression, type: string, default: UTC, x-alias: time_zone, x-pick: zones}
+      time_zone: {title: Time zone of the expression, type: string, default: UTC, x-alias: zone, x-pick: zones}
       grace: {title: Grace time, description: How late a call may be., type: string, default: 5m}
       for: {title: Confirmation period, type: string, default: 0s, x-advanced: true}
 $defs:

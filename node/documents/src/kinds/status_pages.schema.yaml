@@ -28,5 +28,5 @@ properties:
         group: {title: Listed under, type: string, examples: [Europe], x-advanced: true}
         formerly: {title: Earlier names, description: These keep its past announcements., type: array, items: {type: string}, x-advanced: true}
   description: {title: Description, type: string, format: text, x-advanced: true}
-  zone: {title: Time zone, type: string, default: UTC, x-alias: timezone, x-pick: zones, x-advanced: true}
+  timezone: {title: Time zone, type: string, default: UTC, x-alias: zone, x-pick: zones, x-advanced: true}
   mail: {title: Mail subscribers through, description: A receiver with an email channel lets visitors subscribe., type: string, x-pick: receivers, x-advanced: true}

@@ -3,7 +3,7 @@ type: object
 x-name: name
 x-envelope: policy
 required: [name, workflow]
-dependentRequired: {zone: [schedule]}
+dependentRequired: {timezone: [schedule]}
 properties:
   name: {title: Name, type: string, examples: [Checkout errors]}
   "on": {title: Runs when an incident is, type: string, enum: [opened, acknowledged, resolved], x-unset: Opened (unless scheduled)}
@@ -14,7 +14,7 @@ properties:
     items: {$ref: "#/$defs/condition"}
   workflow: {title: Steps, type: array, x-ordered: true, items: {$ref: "#/$defs/step"}}
   schedule: {title: Run on a schedule instead, description: An interval such as 1h or a cron expression., type: string, examples: ["0 8 * * MON-FRI"], x-advanced: true}
-  zone: {title: Time zone, type: string, default: UTC, x-alias: timezone, x-pick: zones, x-advanced: true}
+  timezone: {title: Time zone, type: string, default: UTC, x-alias: zone, x-pick: zones, x-advanced: true}
   priority: {title: Priority, description: Higher ones go first., type: integer, default: 0, x-advanced: true}
   exclusive: {title: Skip workflows of lower priority, type: boolean, default: false, x-advanced: true}
   severity: {title: Severity of its own incidents, type: string, enum: [critical, high, medium, low, informational], default: high, x-advanced: true}
@@ -52,7 +52,7 @@ x-templates:
       workflow:
         - query: src_ip:={{ labels.src_ip }} | stats by (user) count()
         - ask: Block {{ labels.src_ip }} for an hour?
-        - action: {verb: block, target: "{{ labels.src_ip }}", for: 1h, mode: simulate}
+        - action: {verb: block, target: "{{ labels.src_ip }}", for: 1h, level: simulate}
   - title: Run on a schedule
     text: |
       name: Errors of the last day
@@ -200,7 +200,7 @@ $defs:
       verb: {title: Action, type: string, examples: [block]}
       target: {title: Target, type: string, examples: ["{{ labels.src_ip }}"]}
       for: {title: Undo after, type: string, examples: [1h]}
-      mode: {title: Mode, type: string, x-alias: level, enum: [simulate, approve, automatic], x-labels: [Only simulate, A person approves, Automatic], default: approve}
+      level: {title: Mode, type: string, x-alias: mode, enum: [simulate, approve, automatic], x-labels: [Only simulate, A person approves, Automatic], default: approve}
       sites: {title: Sites, type: array, items: {type: string}, x-pick: sites, x-unset: Where the event arrived}
       node: {description: The node on whose host it runs.}
       arguments: {description: Further arguments of the action.}
