@@ -13,6 +13,11 @@ pub const LOGS_PACK_BLOCKS_MAX: u64 = 4_096;
 /// Bytes of one piece of a pack, unencoded. Larger ones compress better, but take longer to read a single event from.
 pub const PIECE_BYTES_MAX: usize = 6 << 20;
 
+/// Bytes of the records of a group of blocks on the wire, unencoded.
+pub const GROUP_BYTES_MAX: usize = 512 << 10;
+/// Blocks in such a group.
+pub const GROUP_FRAMES_MAX: usize = 256;
+
 /// Damaged items that a verification reports in detail; the rest are only counted.
 pub const AUDIT_DAMAGES_MAX: usize = 1_000;
 /// Blocks that a verification checks in one step; it can be stopped and resumed between steps.

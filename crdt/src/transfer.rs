@@ -11,11 +11,13 @@
 //! u16 ‖ lengths varint … ‖ records`. Decoding checks limits first and validates only the structure; whether the bytes
 //! are a valid body that matches the header is checked later ([`crate::LogStore::decode`], [`crate::body::verify`]).
 //!
-//! A block frame is the payload of an announcement on the sync stream and of every frame on a range stream. Archives
-//! store frames with a header (`docs/internals/formats/archive.md`). Numbers are little-endian. Form 1 is encoded and
-//! form 2 is plain; a body with erased records is always encoded. Classes are in ascending order. If the header is
-//! present, it must list every body in the frame, but some or all of its bodies may be omitted. Without the header
-//! there is at least one body.
+//! A block frame is the payload of an announcement on the sync stream and of a frame on a range stream, unless the
+//! sender saves bandwidth with a [`BlockGroup`].
+//!
+//! Archives store frames with a header (`docs/internals/formats/archive.md`). Numbers are little-endian. Form 1 is
+//! encoded and form 2 is plain; a body with erased records is always encoded. Classes are in ascending order. If the
+//! header is present, it must list every body in the frame, but some or all of its bodies may be omitted. Without the
+//! header there is at least one body.
 //!
 //! These limits are checked before anything is copied: 1 MiB per frame, 5 KiB per header, 304 KiB per body on the wire,
 //! and 1,024 records and 256 KiB of record bytes in a plain body. The parser rejects truncation, trailing bytes, an
@@ -23,6 +25,8 @@
 //! re-encodes to the same bytes.
 //!
 //! Decoding checks no signature, and neither the header's link to the previous one nor its author's membership.
+
+mod group;
 
 use std::sync::Arc;
 
@@ -33,6 +37,7 @@ use vigil_model::{
     Class, ClassSet, Epoch, HeaderError, LogId, NodeId, Reader, Records, SaltSeed, SignedHeader, put_varint,
 };
 
+pub use self::group::BlockGroup;
 use crate::Summary;
 
 const VERSION: u8 = 1;
@@ -128,6 +133,12 @@ impl BlockFrame {
     /// The classes of the bodies in it.
     pub fn classes(&self) -> ClassSet {
         self.bodies.iter().map(|(class, _)| *class).collect()
+    }
+
+    /// Returns about how many bytes its header and bodies take.
+    pub fn bytes(&self) -> usize {
+        let header = self.header.as_ref().map_or(0, |header| header.bytes().len());
+        header + self.bodies.iter().map(|(_, body)| body.bytes()).sum::<usize>()
     }
 
     /// Returns the wire encoding.

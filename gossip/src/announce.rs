@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use vigil_model::{ClassSet, Hash, LogId, NodeId};
 
 use crate::entry::BLOCKS_MAX;
-use crate::limits::{EAGER_BLOCK_BYTES_MAX, LINK_ANNOUNCE_BYTES_MAX, LINK_EAGER_BYTES_MAX};
+use crate::limits::{LINK_ANNOUNCE_BYTES_MAX, LINK_EAGER_BYTES_MAX};
 use crate::logs::{Held, Number};
 use crate::machine::Gossip;
 use crate::peer::Peer;
@@ -80,13 +80,15 @@ impl Gossip {
         let log = held.log;
         let seq = held.blocks() - 1;
         let lacks = held.lacks(ClassSet::ALL);
+        let newest_bytes = newest_bytes as usize;
         let (nodes, flood) = self.direct_recipients(seq);
         let mut notified = Vec::new();
         let mut groups: BTreeMap<(ClassSet, u32), Vec<Link>> = BTreeMap::new();
         for node in nodes {
             let classes = self.peer_fetches(&self.peers[&node], &log.node).common(ClassSet::ALL);
             let peer = self.peers.get_mut(&node).expect("a link has its peer");
-            if let Some((link, eager, bytes)) = peer.offer(classes, number, seq, newest_bytes as usize) {
+            if let Some((link, eager, bytes)) = peer.offer(classes, number, seq, newest_bytes, self.config.eager_bytes)
+            {
                 groups.entry((eager, bytes)).or_default().push(link);
                 notified.push(node);
             }
@@ -151,6 +153,7 @@ impl Peer {
         number: Number,
         seq: u64,
         newest_bytes: usize,
+        eager_bytes: usize,
     ) -> Option<(Link, ClassSet, u32)> {
         let holding = self.holding(number).cloned().unwrap_or_default();
         let link_state = self.link_state.as_mut().filter(|link_state| {
@@ -158,7 +161,7 @@ impl Peer {
         })?;
         let reaches = holding.blocks.max(holding.given);
         let whole = HEADER_BYTES + newest_bytes;
-        let small = newest_bytes <= EAGER_BLOCK_BYTES_MAX && link_state.queued + whole <= LINK_EAGER_BYTES_MAX;
+        let small = newest_bytes <= eager_bytes && link_state.queued + whole <= LINK_EAGER_BYTES_MAX;
         let eager = small && reaches >= seq;
         let useful = reaches + HEADER_USEFUL >= seq && link_state.queued + HEADER_BYTES <= LINK_ANNOUNCE_BYTES_MAX;
         if !eager && !useful {

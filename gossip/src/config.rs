@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use vigil_model::{ClassSet, LogId, NodeId};
 
+use crate::limits::EAGER_BLOCK_BYTES_MAX;
+
 /// What a node replicates in addition to headers and the classes that all nodes replicate.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Interest {
@@ -67,6 +69,8 @@ pub struct Config {
     pub stall_ms: u64,
     /// Announcements may be flooded by the transport as well (gossipsub).
     pub gossipsub: bool,
+    /// Bytes of bodies included in an announcement; a larger block is pulled.
+    pub eager_bytes: usize,
 }
 
 impl Config {
@@ -85,6 +89,7 @@ impl Config {
             silence_ms: 30_000,
             stall_ms: 15_000,
             gossipsub: false,
+            eager_bytes: EAGER_BLOCK_BYTES_MAX,
         }
     }
 }

@@ -16,7 +16,7 @@ pub const LINK_QUEUE_BYTES_MAX: usize = 1024 * 1024;
 pub const LINK_EAGER_BYTES_MAX: usize = 256 * 1024;
 /// Queued bytes on a link beyond which nothing is announced; frontier comparison catches up later.
 pub const LINK_ANNOUNCE_BYTES_MAX: usize = 512 * 1024;
-/// Bytes of bodies included in an announcement; a larger block is pulled.
+/// Bytes of bodies included in an announcement by default; a larger block is pulled.
 pub const EAGER_BLOCK_BYTES_MAX: usize = 64 * 1024;
 /// Byte credit of one pull.
 pub const PULL_BYTES_MAX: usize = 1024 * 1024;

@@ -87,6 +87,7 @@ impl Gossip {
             Event::Announced { link, log, seq, hash, taken } => {
                 self.announced(link, log, seq, &hash, taken, now, effects);
             }
+            Event::PullAdvanced { link, pull } => self.pull_advanced(link, pull, now),
             Event::PullEnded { link, pull, next, end } => self.pull_ended(link, pull, next, end, now, effects),
             Event::Refused { link, fault, at } => self.refused(link, fault, at, now, effects),
             Event::Withdrawn { log } => self.withdrawn(&log, now, effects),

@@ -1,8 +1,8 @@
 //! The messages that replication state machines exchange on the sync stream, and their encoding.
 //!
 //! This is protocol version 4. A link has one sync stream, whose frames are `tag u8 ‖ payload`. Tag 1 carries one of
-//! these messages, of at most 64 KiB; tag 2 carries an announcement (`crdt/src/transfer.rs`). The stream is ordered; a
-//! message is sent once, and repeated only on a new link.
+//! these messages, of at most 64 KiB; tags 2 and 3 carry an announcement (`crdt/src/transfer.rs`). The stream is
+//! ordered; a message is sent once, and repeated only on a new link.
 //!
 //! Numbers are shortest-form LEB128 varints unless stated otherwise; `u8` and `u64` are little-endian. A hash is 32
 //! bytes, a log id 48 (node 32, epoch 16).

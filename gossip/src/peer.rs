@@ -80,6 +80,8 @@ impl Holding {
 pub(crate) struct Pulling {
     pub request: Pull,
     pub since: u64,
+    /// When it last received bytes, or else began.
+    pub advanced_at: u64,
     /// The pull is overdue: its range may be requested from other peers, and it no longer reserves capacity.
     pub late: bool,
     /// The node dropped part of the response for lack of capacity.

@@ -15,12 +15,21 @@ use crate::types::{End, GossipEffect, Link, Part, Pull, PullId};
 
 /// If at most this many blocks are missing, headers and bodies are pulled together.
 const NEAR_BLOCKS: u64 = 64;
+/// A node that keeps up rarely lacks more blocks of a log than this, which one large request can fill.
+const BURST_BLOCKS: u64 = 16;
 /// Assumed size of a block near the head, for a pull's byte credit. Enough for most blocks.
 const NEAR_BLOCK_BYTES: u64 = 64 * 1024;
 /// Number of blocks that one pull may request even if that takes more than half of the remaining capacity.
 const SHARE_BLOCKS: u64 = 32;
 /// Maximum number of logs examined for one pull. The scan resumes from there next time.
 const LOGS_EXAMINED_MAX: usize = 128;
+
+impl Pull {
+    /// Whether its sender is catching up, rather than fetching the newest blocks.
+    pub fn is_catching_up(&self) -> bool {
+        self.part == Part::Bodies || self.until.saturating_sub(self.from) > BURST_BLOCKS
+    }
+}
 
 impl Gossip {
     /// Returns the classes of `author`'s logs that this node replicates.
@@ -80,7 +89,10 @@ impl Gossip {
             let link_state =
                 self.peers.get_mut(&node).and_then(|peer| peer.link_state.as_mut()).expect("it was planned for");
             link_state.cursor = pull.log;
-            link_state.pulls.insert(id, Pulling { request: pull.clone(), since: now, late: false, overflowing: false });
+            link_state.pulls.insert(
+                id,
+                Pulling { request: pull.clone(), since: now, advanced_at: now, late: false, overflowing: false },
+            );
             assert!(link_state.pulls.len() <= LINK_PULLS_MAX, "pulls of a link are bounded");
             effects.push(GossipEffect::Pull { link: link_state.link, pull: id, request: pull });
         }
@@ -181,6 +193,16 @@ impl Gossip {
         let here = || needed.iter().filter_map(|(class, seqs)| Some((*class, seqs.first().filter(at)?)));
         let end = here().map(|(_, seqs)| seqs.end).min().unwrap_or(start).min(next);
         Some((start..end, here().map(|(class, _)| class).collect()))
+    }
+
+    /// Keeps a slow pull from being requested again, and its link from counting as silent.
+    pub(crate) fn pull_advanced(&mut self, link: Link, id: PullId, now: u64) {
+        let Some(peer) = self.peer_of(link) else { return };
+        let Some(pulling) = peer.link_state.as_mut().and_then(|link_state| link_state.pulls.get_mut(&id)) else {
+            return;
+        };
+        pulling.advanced_at = now;
+        peer.last_heard = Some(now);
     }
 
     pub(crate) fn pull_ended(

@@ -1,17 +1,21 @@
 //! Timer-driven work: the periodic round on each link, early change notifications and timeouts.
 
-use vigil_model::NodeId;
+use vigil_model::{ClassSet, NodeId};
 
 use crate::limits::LINK_CLAIMS_MAX;
 use crate::machine::Gossip;
 use crate::message::Message;
-use crate::peer::LinkState;
-use crate::types::{Goodbye, GossipEffect};
+use crate::peer::{LinkState, Pulling};
+use crate::types::{Goodbye, GossipEffect, Part};
 
 /// Number of rounds after which frontiers that should agree are resent. The interval doubles each time, up to the
 /// maximum.
 const DIFFERING_MIN: u32 = 4;
 const DIFFERING_MAX: u32 = 64;
+/// For how many stall timeouts a pull may receive bytes without any block of its log being stored. A peer must not
+/// hold up a log by trickling, least of all its headers and control records.
+const TRICKLING_DATA_STALLS: u64 = 40;
+const TRICKLING_ESSENTIAL_STALLS: u64 = 4;
 
 impl Gossip {
     pub(crate) fn wake(&mut self, now: u64, effects: &mut Vec<GossipEffect>) {
@@ -103,8 +107,8 @@ impl Gossip {
         }
         let peer = self.peers.get_mut(&node).expect("only linked peers have rounds");
         let mut link_state = peer.link_state.take().expect("only linked peers have rounds");
-        for (id, pull) in link_state.pulls.iter_mut().filter(|(_, pull)| !pull.late && pull.since < before) {
-            if self.works.progress_at(&pull.request.log) >= before {
+        for (id, pull) in link_state.pulls.iter_mut().filter(|(_, pull)| !pull.late) {
+            if !pull.is_overdue(self.works.progress_at(&pull.request.log), self.config.stall_ms, now) {
                 continue;
             }
             pull.late = true;
@@ -121,10 +125,52 @@ impl Gossip {
     }
 }
 
+impl Pulling {
+    /// `progress_at` is the time of the last progress of its log.
+    fn is_overdue(&self, progress_at: u64, stall_ms: u64, now: u64) -> bool {
+        let is_receiving = now.saturating_sub(self.advanced_at) <= stall_ms;
+        let is_data = self.request.part == Part::Bodies && self.request.classes.common(ClassSet::ALWAYS).is_empty();
+        let stalls = match (is_receiving, is_data) {
+            (false, _) => 1,
+            (true, false) => TRICKLING_ESSENTIAL_STALLS,
+            (true, true) => TRICKLING_DATA_STALLS,
+        };
+        now.saturating_sub(self.since.max(progress_at)) > stall_ms.saturating_mul(stalls)
+    }
+}
+
 impl LinkState {
     /// Whether nothing is needed from the peer and nothing is in progress.
     fn settled(&self) -> bool {
         let quiet = self.lacking.is_empty() && self.pulls.is_empty();
         quiet && !self.receiving_frontier && self.searches.is_empty() && self.doubts.is_empty()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use vigil_model::{Class, Epoch, LogId};
+
+    use super::*;
+    use crate::types::Pull;
+
+    /// Returns the first second at which a pull that receives bytes until `last_bytes_s` is overdue.
+    fn overdue_at(part: Part, class: Class, last_bytes_s: u64) -> Option<u64> {
+        let log = LogId { node: NodeId([1; 32]), epoch: Epoch([1; 16]) };
+        (0..1_000).find(|&second| {
+            let request = Pull { log, from: 0, until: 9, part, classes: ClassSet::one(class), bytes: 9 };
+            let advanced_at = last_bytes_s.min(second) * 1_000;
+            let pulling = Pulling { request, since: 0, advanced_at, late: false, overflowing: false };
+            pulling.is_overdue(0, 15_000, second * 1_000)
+        })
+    }
+
+    #[test]
+    fn bytes_keep_a_pull_alive_but_not_for_ever() {
+        assert_eq!(overdue_at(Part::Bodies, Class::Logs, 0), Some(16));
+        assert_eq!(overdue_at(Part::Bodies, Class::Logs, 100), Some(116));
+        assert_eq!(overdue_at(Part::Bodies, Class::Logs, u64::MAX), Some(601));
+        assert_eq!(overdue_at(Part::Bodies, Class::Control, u64::MAX), Some(61));
+        assert_eq!(overdue_at(Part::Blocks, Class::Logs, u64::MAX), Some(61));
     }
 }

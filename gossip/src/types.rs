@@ -46,7 +46,7 @@ pub struct Pull {
     pub part: Part,
     /// The classes of bodies to send.
     pub classes: ClassSet,
-    /// The byte credit: the response ends with the first block that reaches it.
+    /// The byte credit: the response ends with the first block that reaches it, or one block after such a group.
     pub bytes: u32,
 }
 
@@ -206,6 +206,8 @@ pub enum Event {
         /// node replicates. Otherwise the state machine pulls it.
         taken: bool,
     },
+    /// Bytes of the response to a pull have arrived, though perhaps no whole block.
+    PullAdvanced { link: Link, pull: PullId },
     /// The response to a pull has ended.
     PullEnded {
         link: Link,

@@ -39,6 +39,7 @@ mod retention;
 mod retries;
 mod schedules;
 mod shared_secret;
+mod thin_links;
 mod tickets;
 mod unequal;
 

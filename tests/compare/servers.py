@@ -124,7 +124,7 @@ class Vigil(Server):
             self.program,
             "up",
             "--name",
-            "compare",
+            self.folder.name,
             "--data-dir",
             self.folder,
             "--http",

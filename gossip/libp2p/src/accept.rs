@@ -55,7 +55,7 @@ pub(crate) async fn serve(shared: Arc<Shared>, node: NodeId, (read, write): Halv
         return;
     };
     let writer = FrameWriter::new(write);
-    let serving = Serving { link, request, writer, shared: shared.clone(), _reader: reader, _place: place };
+    let serving = Serving { link, request, writer, shared: shared.clone(), _reader: Box::new(reader), _place: place };
     shared.emit(TransportEvent::PullRequest(serving)).await;
 }
 

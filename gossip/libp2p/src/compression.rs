@@ -7,11 +7,10 @@
 use std::io;
 use std::sync::LazyLock;
 
-use vigil_model::limits::WIRE_FRAME_BYTES_MAX;
 use zstd::bulk::{Compressor, Decompressor};
 use zstd::dict::{DecoderDictionary, EncoderDictionary};
 
-use crate::frames::{invalid, take_varint};
+use crate::frames::invalid;
 
 /// Trained with `examples/dictionary.rs`. Changing it requires a new version of the sync protocol.
 const DICTIONARY: &[u8] = include_bytes!("../dictionary/1.zdict");
@@ -63,12 +62,8 @@ pub(crate) struct Unpacker {
 }
 
 impl Unpacker {
-    /// Decompresses a frame. Fails with `InvalidData` if it is invalid or claims to be longer than `max`.
-    pub(crate) fn unpack(&mut self, mut bytes: &[u8], max: usize) -> io::Result<Vec<u8>> {
-        let raw = take_varint(&mut bytes).ok_or_else(|| invalid("a coded frame without a length".into()))? as usize;
-        if raw > max.min(WIRE_FRAME_BYTES_MAX) {
-            return Err(invalid(format!("a coded frame of {raw} bytes; the limit is {max}")));
-        }
+    /// Decompresses a frame. Fails with `InvalidData` unless that yields exactly `raw` bytes.
+    pub(crate) fn unpack(&mut self, bytes: &[u8], raw: usize) -> io::Result<Vec<u8>> {
         let frame = self.zstd()?.decompress(bytes, raw).map_err(|error| invalid(error.to_string()))?;
         if frame.len() != raw {
             return Err(invalid(format!("a coded frame of {} bytes that claims {raw}", frame.len())));

@@ -17,7 +17,7 @@
 //! 2. If both ends dial within 5 s, the first stream stays.
 //! 3. Otherwise the newer stream replaces the older, which is left over from a restart.
 //!
-//! The first byte of each frame is a tag: 0 transport, 1 gossip message, 2 announcement. Tag 0 is followed by a
+//! The first byte of each frame is a tag: 0 transport, 1 gossip message, 2 or 3 announcement. Tag 0 is followed by a
 //! postcard-encoded message:
 //!
 //! - 0 `Hello`: oldest u8 and newest u8 supported version; UDP port of the bulk lane u16, 0 for none
@@ -38,9 +38,9 @@ use crate::frames::{FrameReader, FrameWriter};
 pub(crate) const TRANSPORT_TAG: u8 = 0;
 /// Timeout for the handshake.
 pub(crate) const GREETING: Duration = Duration::from_secs(10);
-/// Oldest and newest supported versions of the sync stream. From version 2 on, bodies may be sent as columns, and from
-/// version 3 on, summaries in place of waived blocks.
-const VERSIONS: (u8, u8) = (1, 3);
+/// Oldest and newest supported versions of the sync stream. From version 2 on, bodies may be sent as columns, from
+/// version 3 on, summaries in place of waived blocks, and from version 4 on, groups of blocks.
+const VERSIONS: (u8, u8) = (1, 4);
 
 /// A control message between transports.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -76,6 +76,10 @@ impl Hello {
 
     pub(crate) fn reads_summaries(&self) -> bool {
         self.newest >= 3
+    }
+
+    pub(crate) fn reads_groups(&self) -> bool {
+        self.newest >= 4
     }
 
     fn overlaps(&self) -> bool {

@@ -40,6 +40,7 @@ mod discovery;
 mod driver;
 mod frames;
 mod greeting;
+mod history;
 mod join;
 mod lane;
 mod limiter;
@@ -59,6 +60,7 @@ mod types;
 
 pub use announcement::Validation;
 pub use call::{CallError, CallRefusal, IncomingCall, ReplyReader, ReplySender};
+pub use frames::{EncodedFrame, FrameEncoder, Outgoing};
 pub use range::{RangeReader, Serving};
 pub use transport::Transport;
 pub use types::{

@@ -10,6 +10,9 @@ use crate::lock::lock;
 /// How far sending may run ahead of the rate after a pause.
 const BURST: Duration = Duration::from_millis(250);
 
+/// Pulls take turns this often. The sync stream waits for one turn of each, and its link ends if it stays silent.
+const TURNS_PER_SECOND: u64 = 32;
+
 /// Shares the bandwidth: first come, first served.
 pub(crate) struct Limiter {
     rate: Option<u64>,
@@ -21,6 +24,11 @@ impl Limiter {
     /// `rate` is in bytes per second; `None` means unlimited.
     pub(crate) fn new(rate: Option<u64>) -> Limiter {
         Limiter { rate: rate.map(|rate| rate.max(1)), paid: Mutex::new(Instant::now()) }
+    }
+
+    /// Returns how many bytes a pull may send in one turn.
+    pub(crate) fn turn_bytes(&self) -> usize {
+        self.rate.and_then(|rate| usize::try_from(rate.div_ceil(TURNS_PER_SECOND)).ok()).unwrap_or(usize::MAX)
     }
 
     /// Waits until `bytes` may be sent.

@@ -152,7 +152,7 @@ async fn read(shared: &Shared, link: &OpenLink, reader: &mut FrameReader) -> End
             Ok(None) => return End::Broken("closed by the peer".into()),
             Err(error) => return End::Broken(error.to_string()),
         };
-        link.received.fetch_add(frame.len() as u64, Ordering::Relaxed);
+        link.received.fetch_add(reader.wire_bytes.take(), Ordering::Relaxed);
         match frame.split_first() {
             Some((&TRANSPORT_TAG, message)) => {
                 if let Some(TransportMessage::Goodbye(why)) = TransportMessage::read(message) {
@@ -181,7 +181,7 @@ enum WriteError {
 async fn write(shared: &Shared, link: &OpenLink, writer: &mut FrameWriter) -> Result<Ending, WriteError> {
     while let Some(batch) = link.queue.take(BATCH_BYTES).await {
         for waiting in &batch {
-            writer.add(&waiting.frame);
+            writer.add_outgoing(&waiting.frame)?;
         }
         flush(shared, link, writer).await?;
         report_sent(shared, link, &batch).await;

@@ -7,12 +7,13 @@ use tokio::sync::Notify;
 use vigil_gossip::Goodbye;
 use vigil_model::limits::WIRE_FRAME_BYTES_MAX;
 
+use crate::frames::Outgoing;
 use crate::limits::TRANSPORT_QUEUE_BYTES_MAX;
 use crate::lock::lock;
 
 /// A queued frame.
 pub(crate) struct Waiting {
-    pub(crate) frame: Vec<u8>,
+    pub(crate) frame: Outgoing,
     pub(crate) counted: u32,
 }
 
@@ -41,7 +42,7 @@ pub(crate) struct SendQueue {
 
 impl SendQueue {
     /// Appends a frame. Returns false if the link is ending, or if the frame overflows the queue, which ends the link.
-    pub(crate) fn push(&self, frame: Vec<u8>, counted: u32) -> bool {
+    pub(crate) fn push(&self, frame: Outgoing, counted: u32) -> bool {
         assert!(frame.len() <= WIRE_FRAME_BYTES_MAX, "the sender keeps to the limit");
         let taken = {
             let mut state = lock(&self.state);
@@ -131,14 +132,15 @@ mod tests {
     async fn queued_frames_are_sent_in_order_before_closing() {
         let queue = SendQueue::default();
         for number in 0..3 {
-            assert!(queue.push(vec![number; 10], 1));
+            assert!(queue.push(Outgoing::Whole(vec![number; 10]), 1));
         }
         queue.end(Ending::Goodbye(Goodbye::Stopping));
         queue.end(Ending::Overflow);
-        assert!(!queue.push(vec![9], 1), "nothing enters a link that ends");
+        assert!(!queue.push(Outgoing::Whole(vec![9]), 1), "nothing enters a link that ends");
         let first = queue.take(15).await.expect("two frames reach fifteen bytes");
         let second = queue.take(15).await.expect("one is left");
-        assert_eq!(first.iter().chain(&second).map(|waiting| waiting.frame[0]).collect::<Vec<_>>(), [0, 1, 2]);
+        let sent: Vec<_> = first.into_iter().chain(second).map(|waiting| waiting.frame).collect();
+        assert_eq!(sent, [0, 1, 2].map(|number| Outgoing::Whole(vec![number; 10])));
         assert!(queue.take(15).await.is_none());
         assert_eq!(queue.ending().await, Ending::Goodbye(Goodbye::Stopping));
         assert_eq!(queue.bytes(), 0);
@@ -149,9 +151,9 @@ mod tests {
         let queue = SendQueue::default();
         let frames = TRANSPORT_QUEUE_BYTES_MAX / WIRE_FRAME_BYTES_MAX;
         for _ in 0..frames {
-            assert!(queue.push(vec![0; WIRE_FRAME_BYTES_MAX], 0));
+            assert!(queue.push(Outgoing::Whole(vec![0; WIRE_FRAME_BYTES_MAX]), 0));
         }
-        assert!(!queue.push(vec![0], 0));
+        assert!(!queue.push(Outgoing::Whole(vec![0]), 0));
         assert_eq!(queue.ending().await, Ending::Overflow);
         assert!(queue.bytes() <= TRANSPORT_QUEUE_BYTES_MAX);
     }
@@ -164,7 +166,7 @@ mod tests {
             async move { queue.take(1).await.map(|batch| batch.len()) }
         });
         tokio::task::yield_now().await;
-        assert!(queue.push(vec![1], 0));
+        assert!(queue.push(Outgoing::Whole(vec![1]), 0));
         assert_eq!(waiting.await.expect("it ends"), Some(1));
     }
 }

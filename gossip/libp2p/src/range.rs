@@ -5,6 +5,7 @@
 //! postcard (next u64, `End`). A stream without the end frame was aborted.
 
 use std::io;
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use tokio::time::{Instant, timeout};
 use vigil_gossip::Link;
 use vigil_model::limits::WIRE_FRAME_BYTES_MAX;
 
-use crate::frames::{FrameReader, FrameWriter};
+use crate::frames::{EncodedFrame, FrameReader, FrameWriter};
 use crate::lane::LaneKind;
 use crate::lock::lock;
 use crate::registry::OpenLink;
@@ -24,6 +25,8 @@ use crate::types::StreamError;
 /// Inactivity timeout of a pull stream. The other side may have to read from a slow disk or wait for capacity in its
 /// own queues.
 const STALL: Duration = Duration::from_secs(60);
+/// How often a pull reports that it is still receiving.
+const PROGRESS: Duration = Duration::from_secs(2);
 /// Timeout for a peer to send its request on a stream that it opened.
 pub(crate) const REQUEST: Duration = Duration::from_secs(10);
 /// Maximum request size. A `Pull` is under a hundred bytes.
@@ -44,6 +47,7 @@ pub struct RangeReader {
     lane: LaneKind,
     bytes: u64,
     waited: Duration,
+    reported_at: Instant,
 }
 
 impl RangeReader {
@@ -57,7 +61,16 @@ impl RangeReader {
         let mut writer = FrameWriter::new(write);
         writer.add(request);
         within(writer.flush()).await?;
-        Ok(RangeReader { link, shared, reader, _writer: writer, lane, bytes: 0, waited: Duration::ZERO })
+        Ok(RangeReader {
+            link,
+            shared,
+            reader,
+            _writer: writer,
+            lane,
+            bytes: 0,
+            waited: Duration::ZERO,
+            reported_at: Instant::now(),
+        })
     }
 
     /// Returns the next frame, or `None` when the peer has finished.
@@ -65,13 +78,38 @@ impl RangeReader {
     /// # Errors
     /// [`StreamError::Malformed`] is a fault of the peer; the others are not.
     pub async fn next(&mut self) -> Result<Option<Vec<u8>>, StreamError> {
+        self.next_with_progress(|| ()).await
+    }
+
+    /// Like [`RangeReader::next`], and calls `on_progress` every few seconds while bytes arrive. On a thin link that
+    /// many pulls share, one frame can take minutes.
+    ///
+    /// # Errors
+    /// As [`RangeReader::next`].
+    pub async fn next_with_progress(&mut self, on_progress: impl Fn()) -> Result<Option<Vec<u8>>, StreamError> {
         let requested_at = Instant::now();
-        let frame = within(self.reader.next()).await?;
+        let mut received_at = requested_at;
+        let wire_bytes = self.reader.wire_bytes.clone();
+        let mut reading = pin!(self.reader.next());
+        while received_at.elapsed() < STALL {
+            let read = timeout(PROGRESS, &mut reading).await;
+            let bytes = wire_bytes.take();
+            self.bytes += bytes;
+            self.link.received.fetch_add(bytes, Ordering::Relaxed);
+            if bytes > 0 {
+                received_at = Instant::now();
+                if received_at >= self.reported_at + PROGRESS {
+                    self.reported_at = received_at;
+                    on_progress();
+                }
+            }
+            if let Ok(frame) = read {
+                self.waited += requested_at.elapsed();
+                return frame.map_err(stream_error);
+            }
+        }
         self.waited += requested_at.elapsed();
-        let bytes = frame.as_ref().map_or(0, Vec::len) as u64;
-        self.bytes += bytes;
-        self.link.received.fetch_add(bytes, Ordering::Relaxed);
-        Ok(frame)
+        Err(StreamError::Stalled(STALL.as_secs()))
     }
 }
 
@@ -92,7 +130,7 @@ pub struct Serving {
     pub(crate) writer: FrameWriter,
     pub(crate) shared: Arc<Shared>,
     /// Held open until the end, because closing it signals the peer to stop.
-    pub(crate) _reader: FrameReader,
+    pub(crate) _reader: Box<FrameReader>,
     pub(crate) _place: OwnedSemaphorePermit,
 }
 
@@ -116,6 +154,19 @@ impl Serving {
     /// When the peer has disconnected or cancelled the pull.
     pub async fn send(&mut self, frame: &[u8]) -> Result<(), StreamError> {
         self.writer.add(frame);
+        self.flush_full_batch().await
+    }
+
+    /// Like [`Serving::send`], for a caller that compresses on another thread, with one encoder for the whole response.
+    ///
+    /// # Errors
+    /// As [`Serving::send`].
+    pub async fn send_encoded(&mut self, frame: &EncodedFrame) -> Result<(), StreamError> {
+        self.writer.add_encoded(frame);
+        self.flush_full_batch().await
+    }
+
+    async fn flush_full_batch(&mut self) -> Result<(), StreamError> {
         if self.writer.waiting() >= BATCH_BYTES { self.flush().await } else { Ok(()) }
     }
 
@@ -124,10 +175,15 @@ impl Serving {
     /// # Errors
     /// As [`Serving::send`].
     pub async fn flush(&mut self) -> Result<(), StreamError> {
-        let bytes = self.writer.waiting();
-        self.shared.limiter.pass(bytes).await;
-        self.link.sent.fetch_add(bytes as u64, Ordering::Relaxed);
-        within(self.writer.flush()).await
+        // An earlier release sees no progress within a frame, and would give up on all pulls if they took turns.
+        let turn_bytes = if self.link.info().reads_groups { self.shared.limiter.turn_bytes() } else { usize::MAX };
+        while self.writer.waiting() > 0 {
+            let bytes = self.writer.waiting().min(turn_bytes);
+            self.shared.limiter.pass(bytes).await;
+            self.link.sent.fetch_add(bytes as u64, Ordering::Relaxed);
+            within(self.writer.flush_first(bytes)).await?;
+        }
+        Ok(())
     }
 
     /// Flushes and closes the stream.
@@ -146,11 +202,16 @@ impl std::fmt::Debug for Serving {
     }
 }
 
+fn stream_error(error: io::Error) -> StreamError {
+    match error.kind() {
+        io::ErrorKind::InvalidData => StreamError::Malformed(error.to_string()),
+        _ => StreamError::Broken(error.to_string()),
+    }
+}
+
 async fn within<T>(moving: impl Future<Output = io::Result<T>>) -> Result<T, StreamError> {
     match timeout(STALL, moving).await {
-        Ok(Ok(done)) => Ok(done),
-        Ok(Err(error)) if error.kind() == io::ErrorKind::InvalidData => Err(StreamError::Malformed(error.to_string())),
-        Ok(Err(error)) => Err(StreamError::Broken(error.to_string())),
+        Ok(moved) => moved.map_err(stream_error),
         Err(_) => Err(StreamError::Stalled(STALL.as_secs())),
     }
 }

@@ -33,6 +33,7 @@ pub(crate) struct OpenLink {
     pub(crate) bulk_port: u16,
     reads_columns: bool,
     reads_summaries: bool,
+    reads_groups: bool,
     /// Pull throughput of each lane.
     pub(crate) meter: Mutex<Meter>,
     pub(crate) queue: SendQueue,
@@ -63,6 +64,7 @@ impl OpenLink {
             bulk_port: hello.bulk_port,
             reads_columns: hello.reads_columns(),
             reads_summaries: hello.reads_summaries(),
+            reads_groups: hello.reads_groups(),
             meter: Mutex::default(),
             queue: SendQueue::default(),
             servings: Arc::new(Semaphore::new(SERVINGS_PER_LINK_MAX)),
@@ -83,6 +85,7 @@ impl OpenLink {
             dialled: self.dialled,
             reads_columns: self.reads_columns,
             reads_summaries: self.reads_summaries,
+            reads_groups: self.reads_groups,
         }
     }
 }

@@ -16,6 +16,7 @@ use crate::bulk::{self, Bulk};
 use crate::call::{CallError, ReplyReader};
 use crate::command::Command;
 use crate::driver::{Driver, MemberMap, State, deepest};
+use crate::frames::Outgoing;
 use crate::join;
 use crate::limiter::Limiter;
 use crate::limits::{ANNOUNCEMENT_BYTES_MAX, CALLS_SERVED_MAX, TRANSPORT_EVENTS_MAX};
@@ -150,11 +151,12 @@ impl Transport {
     /// When `tag` is 0, or the frame with its tag is longer than `WIRE_FRAME_BYTES_MAX`.
     pub fn send(&self, link: Link, tag: u8, bytes: &[u8], counted: u32) -> bool {
         assert_ne!(tag, crate::greeting::TRANSPORT_TAG, "the transport keeps this tag to itself");
-        let Some(open) = self.shared.registry.get(link) else { return false };
-        let mut frame = Vec::with_capacity(1 + bytes.len());
-        frame.push(tag);
-        frame.extend_from_slice(bytes);
-        open.queue.push(frame, counted)
+        self.send_tagged(link, Outgoing::Whole([&[tag], bytes].concat()), counted)
+    }
+
+    /// Like [`Transport::send`], for a frame whose first byte is its tag.
+    pub fn send_tagged(&self, link: Link, frame: Outgoing, counted: u32) -> bool {
+        self.shared.registry.get(link).is_some_and(|open| open.queue.push(frame, counted))
     }
 
     /// Requests a range from a peer on a dedicated stream.

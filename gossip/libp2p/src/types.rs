@@ -72,6 +72,8 @@ pub struct LinkInfo {
     pub reads_columns: bool,
     /// Whether the peer takes summaries in place of waived blocks.
     pub reads_summaries: bool,
+    /// Whether the peer reads groups of blocks, which are sent as [sections](crate::Outgoing::Sections).
+    pub reads_groups: bool,
 }
 
 /// The reason why dialling an address failed.

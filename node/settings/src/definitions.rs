@@ -154,6 +154,13 @@ pub const SETTINGS: &[Setting] = &[
         help: "Maximum bytes per second sent to all peers combined.",
     },
     Setting {
+        path: "peers.compression",
+        kind: Kind::Word(&["fast", "best"]),
+        default: "fast",
+        help: "How new events are compressed for peers: with the least CPU time, or into the fewest bytes. A peer that \
+            catches up always gets the fewest.",
+    },
+    Setting {
         path: "peers.pull_transport",
         kind: Kind::Word(&["auto", "streams", "bulk"]),
         default: "auto",
@@ -261,7 +268,7 @@ pub const SETTINGS: &[Setting] = &[
         kind: Kind::Flag,
         default: "false",
         help: "Until the first token or account exists, serve only local requests, even with insecure_http. It applies \
-            to data directories that were created with it. The container image sets it.",
+            to data directories that were created or restored with it. The container image sets it.",
     },
     Setting {
         path: "storage.sync",

@@ -12,8 +12,9 @@ use vigil_net::Network;
 use super::{Loaded, Value};
 use crate::ambiguous_age::NEVER;
 use crate::typed::{
-    Audit, BackupSettings, BootstrapSettings, ColdStorageSettings, CompactionMode, HeaderPruning, Index, JoinSettings,
-    KeyFiles, LakeSettings, Peers, PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls, WhenFull,
+    Audit, BackupSettings, BootstrapSettings, ColdStorageSettings, CompactionMode, Compression, HeaderPruning, Index,
+    JoinSettings, KeyFiles, LakeSettings, Peers, PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls,
+    WhenFull,
 };
 
 /// Looks up the value at a setting path.
@@ -191,6 +192,10 @@ fn peers(at: &At<'_>) -> Peers {
             gossipsub: flag_of(at("peers.gossipsub")),
         },
         bandwidth: Some(at("peers.bandwidth")).filter(|value| **value != Value::None).map(number_of),
+        compression: match at("peers.compression").to_string().as_str() {
+            "best" => Compression::Best,
+            _ => Compression::Fast,
+        },
         pull_transport: match at("peers.pull_transport").to_string().as_str() {
             "streams" => LaneChoice::Streams,
             "bulk" => LaneChoice::Bulk,

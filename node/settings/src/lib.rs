@@ -59,8 +59,9 @@ pub use scrape::{ScrapeConfig, ScrapeSettings, matching_files, read_scrape_file,
 pub use sections::{Alerts, InputConfig, Section, Sections, alerts, inputs};
 pub use status_page::StatusPageListener;
 pub use typed::{
-    Audit, BackupSettings, BootstrapSettings, ColdStorageSettings, CompactionMode, HeaderPruning, Index, JoinSettings,
-    KeyFiles, LakeSettings, Peers, PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls, WhenFull,
+    Audit, BackupSettings, BootstrapSettings, ColdStorageSettings, CompactionMode, Compression, HeaderPruning, Index,
+    JoinSettings, KeyFiles, LakeSettings, Peers, PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls,
+    WhenFull,
 };
 pub use write::{commented_file, origin_rows};
 

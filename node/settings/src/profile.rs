@@ -8,8 +8,15 @@ use super::problem::Origin;
 type Profile = (&'static str, &'static [(&'static str, &'static str)]);
 
 /// `full` has no entry because it is the defaults of the settings table.
-const PROFILES: &[Profile] =
-    &[("edge", &[("peers.classes", "none"), ("storage.max_disk", "2GiB"), ("storage.when_full", "drop_replicated")])];
+const PROFILES: &[Profile] = &[(
+    "edge",
+    &[
+        ("peers.classes", "none"),
+        ("peers.compression", "best"),
+        ("storage.max_disk", "2GiB"),
+        ("storage.when_full", "drop_replicated"),
+    ],
+)];
 
 /// Applies the chosen profile to the settings that still have their default.
 pub(super) fn apply(values: &mut Values) {

@@ -173,6 +173,15 @@ pub enum Tls {
     },
 }
 
+/// How new events are compressed for peers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Compression {
+    /// They are sent as they are stored.
+    Fast,
+    /// They are encoded again, and compressed against the earlier ones.
+    Best,
+}
+
 /// `peers.*`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Peers {
@@ -180,6 +189,8 @@ pub struct Peers {
     pub discovery: Discovery,
     /// `peers.bandwidth`: maximum bytes per second sent to all peers combined.
     pub bandwidth: Option<u64>,
+    /// `peers.compression`
+    pub compression: Compression,
     /// `peers.pull_transport`
     pub pull_transport: LaneChoice,
     /// `peers.classes`: classes whose bodies this node fetches. Always includes those that every node replicates.
@@ -331,7 +342,15 @@ impl Default for Peers {
     fn default() -> Peers {
         let discovery = Discovery::default();
         let pull_transport = LaneChoice::default();
-        Peers { discovery, bandwidth: None, pull_transport, classes: ClassSet::ALL, nodes: None, advertise: None }
+        Peers {
+            discovery,
+            bandwidth: None,
+            compression: Compression::Fast,
+            pull_transport,
+            classes: ClassSet::ALL,
+            nodes: None,
+            advertise: None,
+        }
     }
 }
 

@@ -5,11 +5,11 @@ use vigil_crdt::archive::{Decoder, Encoder, Item, Manifest, Stretch, Verifier};
 use vigil_crdt::control::{self, ControlRecord, Op};
 use vigil_crdt::stored::{self, Layout, RawCodec};
 use vigil_crdt::testing::{self, Author};
-use vigil_crdt::transfer::{BlockFrame, WireBody};
+use vigil_crdt::transfer::{BlockFrame, BlockGroup, WireBody};
 use vigil_crdt::{body, merkle};
 use vigil_gossip::Message;
 use vigil_index::wire;
-use vigil_model::{Class, ClassSet, ClusterId, Hash, Records};
+use vigil_model::{Class, ClassSet, ClusterId, Hash, Records, SaltSeed};
 use vigil_query::Permission;
 use vigil_verify::{Bundle, CheckpointFile, Proved, Vouchers};
 
@@ -20,6 +20,13 @@ fn sample_block() -> BlockFrame {
     let (class, records, salts) = &block.bodies[0];
     let body = stored::encode(*class, records, salts, Layout::Frames, &RawCodec);
     BlockFrame::block(block.header, vec![(*class, WireBody::Encoded(body.0))])
+}
+
+fn sample_group() -> Vec<u8> {
+    let body = WireBody::Plain { seed: SaltSeed([1; 32]), records: sample_records() };
+    let mut group = BlockGroup::default();
+    group.push(BlockFrame { bodies: vec![(Class::Logs, body)], ..sample_block() }).expect("one block fits");
+    group.encode().expect("columns hold the samples").concat()
 }
 
 pub(crate) fn archive_seeds() -> Vec<Vec<u8>> {
@@ -59,7 +66,7 @@ pub(crate) fn peer_seeds() -> Vec<Vec<u8>> {
     // The page: from the first row, ten rows, and a hundred bytes.
     let question = [wire::encode_query(&permitted, &|_| true), vec![0, 10, 100]].concat();
     assert!(wire::Question::decode(&question).is_ok());
-    vec![sample_block().encode(), Message::Who(vec![1]).encode(), question]
+    vec![sample_block().encode(), sample_group(), Message::Who(vec![1]).encode(), question]
 }
 
 /// The messages, blocks and queries that members send each other.
@@ -67,7 +74,7 @@ pub(crate) fn peer(bytes: &[u8]) {
     if let Ok(message) = Message::decode(bytes) {
         assert_eq!(Message::decode(&message.encode()), Ok(message));
     }
-    if let Ok(frame) = BlockFrame::decode(bytes) {
+    for frame in BlockGroup::decode(bytes).unwrap_or_default().into_iter().chain(BlockFrame::decode(bytes)) {
         BlockFrame::decode(&frame.encode()).expect("it was decoded before");
     }
     if let Ok(question) = wire::Question::decode(bytes) {

@@ -77,6 +77,9 @@ struct PeerFlags {
     /// Maximum bytes per second sent to all peers combined: 2MiB [default: none]
     #[arg(long, value_name = "SIZE")]
     bandwidth: Option<String>,
+    /// How new events are compressed for peers: fast, best [default: fast, or best on an edge node]
+    #[arg(long, value_name = "MODE")]
+    compression: Option<String>,
     /// Transport for large block ranges: auto, streams, bulk [default: auto]
     #[arg(long, value_name = "TRANSPORT")]
     pull_transport: Option<String>,
@@ -119,6 +122,7 @@ impl UpArgs {
             ("tls_key", &tls.tls_key),
             ("peers.advertise", &peers.advertise),
             ("peers.bandwidth", &peers.bandwidth),
+            ("peers.compression", &peers.compression),
             ("peers.pull_transport", &peers.pull_transport),
             ("peers.lane", &peers.lane),
             ("peers.classes", &peers.classes),

@@ -1,12 +1,15 @@
 //! Frames of the sync and range streams: a tag followed by its payload.
 
-use vigil_crdt::transfer::BlockFrame;
+use vigil_crdt::transfer::{BlockFrame, BlockGroup};
 use vigil_gossip::{End, Message, WireError};
+use vigil_gossip_libp2p::Outgoing;
 
 /// `tag ‖ gossip message`.
 pub(crate) const MESSAGE: u8 = 1;
 /// `tag ‖ block`: an announcement on the sync stream, a requested block on a range stream.
-pub(crate) const BLOCK: u8 = 2;
+const BLOCK: u8 = 2;
+/// `tag ‖ group of blocks`, in place of one or more of those.
+const GROUP: u8 = 3;
 /// `tag ‖ next seq ‖ why`: the last frame of a range stream.
 const END: u8 = 0;
 
@@ -14,14 +17,14 @@ const END: u8 = 0;
 pub(crate) enum SyncFrame {
     /// A message for the state machine.
     Message(Message),
-    /// A new block.
-    Announcement(Box<BlockFrame>),
+    /// New blocks.
+    Announcement(Vec<BlockFrame>),
 }
 
 /// A frame of a range stream.
 pub(crate) enum RangeFrame {
-    /// A block, or bodies of one.
-    Block(Box<BlockFrame>),
+    /// Blocks, or bodies of them.
+    Blocks(Vec<BlockFrame>),
     /// The end of the response.
     End {
         /// The first seq that was not sent.
@@ -40,8 +43,7 @@ impl SyncFrame {
     pub(crate) fn decode(tag: u8, bytes: &[u8]) -> Result<SyncFrame, WireError> {
         match tag {
             MESSAGE => Message::decode(bytes).map(SyncFrame::Message),
-            BLOCK => BlockFrame::decode(bytes).map(Box::new).map(SyncFrame::Announcement).map_err(malformed),
-            tag => Err(malformed(format!("frame tag {tag} is not known"))),
+            tag => decode_blocks(tag, bytes).map(SyncFrame::Announcement),
         }
     }
 }
@@ -50,22 +52,34 @@ impl RangeFrame {
     /// Decodes a frame.
     pub(crate) fn decode(frame: &[u8]) -> Result<RangeFrame, WireError> {
         match frame.split_first() {
-            Some((&BLOCK, rest)) => BlockFrame::decode(rest).map(Box::new).map(RangeFrame::Block).map_err(malformed),
             Some((&END, rest)) => {
                 let (next, end) = postcard::from_bytes(rest).map_err(malformed)?;
                 Ok(RangeFrame::End { next, end })
             }
-            Some((tag, _)) => Err(malformed(format!("frame tag {tag} is not known"))),
+            Some((&tag, rest)) => decode_blocks(tag, rest).map(RangeFrame::Blocks),
             None => Err(malformed("an empty frame")),
         }
     }
 }
 
-/// Encodes a block as a frame of a range stream.
-pub(crate) fn block(frame: &BlockFrame) -> Vec<u8> {
-    let mut bytes = vec![BLOCK];
-    bytes.extend_from_slice(&frame.encode());
-    bytes
+fn decode_blocks(tag: u8, bytes: &[u8]) -> Result<Vec<BlockFrame>, WireError> {
+    match tag {
+        BLOCK => BlockFrame::decode(bytes).map(|frame| vec![frame]).map_err(malformed),
+        GROUP => BlockGroup::decode(bytes).map_err(malformed),
+        tag => Err(malformed(format!("frame tag {tag} is not known"))),
+    }
+}
+
+/// Encodes a block as a frame.
+pub(crate) fn block(frame: &BlockFrame) -> Outgoing {
+    Outgoing::Whole([&[BLOCK], &frame.encode()[..]].concat())
+}
+
+/// Encodes a group as a frame, if it [can be](BlockGroup::encode).
+pub(crate) fn group(group: &BlockGroup) -> Option<Outgoing> {
+    let mut sections = group.encode()?;
+    sections.first_mut()?.insert(0, GROUP);
+    Some(Outgoing::Sections(sections))
 }
 
 /// Encodes the last frame of a range stream.

@@ -137,7 +137,7 @@ pub(crate) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     destroyer.begin(&node);
     let recheck = Recheck::new(&settings.data_dir, &node, &erasing, shared.clone(), core_in.clone());
     let Network { transport, events, listen, runtime } = network;
-    let replicator = peering.replicator(&transport, &runtime);
+    let replicator = peering.replicator(&transport, &runtime, settings.peers.compression);
     let core = Core::new(node, store.clone(), buffer.clone(), live.clone(), shared.clone(), workers, replicator);
     let follower = Follower {
         added: partitions.resume() - 1,
@@ -275,6 +275,10 @@ fn config(settings: &Settings, interest: Interest) -> vigil_node::Config {
     if clock::jumps::are_possible() {
         // A jump would look like silence. The transport still ends a silent link, in real time.
         base.silence_ms = u64::MAX;
+    }
+    if settings.peers.compression == vigil_settings::Compression::Best {
+        // A pulled block has a stream of its own, and so no history to be compressed against.
+        base.eager_bytes = vigil_gossip::limits::LINK_EAGER_BYTES_MAX;
     }
     let gossip = vigil_gossip::Config { interest, version, gossipsub, ..base };
     let sync = match settings.storage.sync {

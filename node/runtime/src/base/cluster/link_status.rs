@@ -123,6 +123,11 @@ impl LinkTracker {
         self.0.lock().links.get(&link).is_some_and(|info| info.reads_summaries)
     }
 
+    /// Whether the peer at the other end of a link reads groups of blocks.
+    pub(crate) fn reads_groups(&self, link: Link) -> bool {
+        self.0.lock().links.get(&link).is_some_and(|info| info.reads_groups)
+    }
+
     /// Returns the link status of a peer.
     pub(crate) fn seen(&self, peer: &NodeId) -> PeerLinkState {
         self.0.lock().peers.get(peer).cloned().unwrap_or_default()
@@ -170,6 +175,7 @@ mod tests {
             dialled: true,
             reads_columns: true,
             reads_summaries: true,
+            reads_groups: true,
         }
     }
 

@@ -74,13 +74,14 @@ fn listed(frame: &BlockFrame) -> ClassSet {
     frame.header.as_ref().map_or_else(|| frame.classes(), of)
 }
 
-/// Returns the uncompressed size of the records: from the header or, without one, estimated from a compression ratio of
-/// four.
+/// Returns the uncompressed size of the records: from the header or a plain body, or else estimated from a compression
+/// ratio of four.
 fn raw_bytes(frame: &BlockFrame) -> u32 {
     let claimed = |header: &SignedHeader, class| header.header.body(class).map_or(0, |body| body.raw_len);
-    let body = |(class, body): &(vigil_model::Class, WireBody)| match &frame.header {
-        Some(header) => claimed(header, *class),
-        None => (4 * body.bytes()).min(BODY_BYTES_MAX) as u32,
+    let body = |(class, body): &(vigil_model::Class, WireBody)| match (&frame.header, body) {
+        (Some(header), _) => claimed(header, *class),
+        (None, WireBody::Plain { records, .. }) => records.bytes().len() as u32,
+        (None, WireBody::Encoded(bytes)) => (4 * bytes.len()).min(BODY_BYTES_MAX) as u32,
     };
     // The claimed sizes are not validated yet and may be anything.
     frame.bodies.iter().map(body).fold(0, u32::saturating_add)

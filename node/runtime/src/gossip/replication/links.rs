@@ -91,7 +91,11 @@ impl Links {
     async fn frame(&self, link: Link, tag: u8, bytes: &[u8]) {
         match SyncFrame::decode(tag, bytes) {
             Ok(SyncFrame::Message(message)) => self.gossip(Event::Message { link, message }).await,
-            Ok(SyncFrame::Announcement(frame)) => self.announcement(link, *frame, bytes.len()).await,
+            Ok(SyncFrame::Announcement(frames)) => {
+                for frame in frames {
+                    self.announcement(link, frame).await;
+                }
+            }
             Err(error) => {
                 tracing::debug!(%error, "a peer sent a malformed frame");
                 self.gossip(Event::Refused { link, fault: Fault::Malformed, at: None }).await;
@@ -100,9 +104,9 @@ impl Links {
     }
 
     /// An announcement is only a hint: without capacity it is dropped, and the block is pulled later.
-    async fn announcement(&self, link: Link, frame: BlockFrame, bytes: usize) {
+    async fn announcement(&self, link: Link, frame: BlockFrame) {
         let Some(peer) = self.tracker.peer(link) else { return };
-        let Ok(permit) = self.capacity.clone().try_acquire_many_owned(permits(bytes)) else {
+        let Ok(permit) = self.capacity.clone().try_acquire_many_owned(permits(frame.bytes())) else {
             return tracing::debug!(%peer, "dropped an announced block: too many are waiting to be checked");
         };
         let offer = offer_of(&frame, link, peer, None);
@@ -113,7 +117,7 @@ impl Links {
     /// its author, and dropped by nodes that already have it.
     async fn flooded(&self, link: Link, bytes: &[u8]) {
         if let Ok(frame) = BlockFrame::decode(bytes) {
-            self.announcement(link, frame, bytes.len()).await;
+            self.announcement(link, frame).await;
         }
     }
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod addresses;
 pub(crate) mod copies;
+mod framing;
 pub(crate) mod links;
 pub(crate) mod network;
 pub(crate) mod peering;

@@ -8,6 +8,7 @@ use tokio::sync::Semaphore;
 use vigil_crdt::LogStore;
 use vigil_gossip::Interest;
 use vigil_gossip_libp2p::Transport;
+use vigil_settings::Compression;
 
 use super::copies::Copies;
 use super::links::Links;
@@ -60,8 +61,14 @@ impl Peering {
         }
     }
 
-    pub(crate) fn replicator(&self, transport: &Transport, runtime: &tokio::runtime::Handle) -> Replicator {
+    pub(crate) fn replicator(
+        &self,
+        transport: &Transport,
+        runtime: &tokio::runtime::Handle,
+        compression: Compression,
+    ) -> Replicator {
         Replicator {
+            compression,
             transport: transport.clone(),
             runtime: runtime.clone(),
             store: self.store.clone(),

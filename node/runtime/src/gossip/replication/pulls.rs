@@ -46,7 +46,7 @@ impl PullReader {
     async fn read(&self, mut reader: RangeReader) -> (u64, End) {
         let mut next = self.from;
         loop {
-            let bytes = match reader.next().await {
+            let bytes = match reader.next_with_progress(|| self.report_progress()).await {
                 Ok(Some(bytes)) => bytes,
                 Ok(None) => return (next, End::Broken),
                 Err(error) => {
@@ -55,9 +55,11 @@ impl PullReader {
                 }
             };
             match RangeFrame::decode(&bytes) {
-                Ok(RangeFrame::Block(frame)) => {
-                    next = frame.seq.saturating_add(1);
-                    self.offer(*frame, bytes.len()).await;
+                Ok(RangeFrame::Blocks(frames)) => {
+                    for frame in frames {
+                        next = frame.seq.saturating_add(1);
+                        self.offer(frame).await;
+                    }
                 }
                 Ok(RangeFrame::End { next, end }) => return (next, end),
                 Err(_) => {
@@ -69,7 +71,14 @@ impl PullReader {
         }
     }
 
-    async fn offer(&self, frame: BlockFrame, bytes: usize) {
+    fn report_progress(&self) {
+        let advanced = Event::PullAdvanced { link: self.link, pull: self.pull };
+        // If the core is busy, the next report follows soon.
+        let _ = self.core.try_send(CoreMessage::Gossip(Box::new(advanced)));
+    }
+
+    async fn offer(&self, frame: BlockFrame) {
+        let bytes = frame.bytes();
         if self.capacity.available_permits() < permits(bytes) as usize {
             tracing::debug!("a pull waits until earlier blocks are checked and written");
         }

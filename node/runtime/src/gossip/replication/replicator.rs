@@ -6,15 +6,16 @@ use std::sync::Arc;
 use crossbeam_channel::Sender;
 use tokio::sync::Semaphore;
 use tracing::Instrument;
-use vigil_crdt::body::Salts;
 use vigil_crdt::control::Control;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt::{Layout, LogStore};
 use vigil_gossip::{Event, GossipEffect, Link, Pull, PullId, ServeId};
 use vigil_gossip_libp2p::{Serving, Transport};
 use vigil_model::{BlockRef, BodyDigest, ClassSet, LogId, SignedHeader};
+use vigil_settings::Compression;
 
 use super::copies::Copies;
+use super::framing::{Form, Framer, plain_body};
 use super::pulls::PullReader;
 use super::serve::{self, Answer};
 use super::trace;
@@ -31,6 +32,7 @@ const PLAIN_BYTES_MAX: u32 = 4 * 1024;
 
 /// Connects the replication state machine to the network.
 pub(crate) struct Replicator {
+    pub(crate) compression: Compression,
     pub(crate) transport: Transport,
     pub(crate) runtime: tokio::runtime::Handle,
     pub(crate) store: Arc<dyn LogStore>,
@@ -51,7 +53,7 @@ impl Replicator {
     pub(crate) fn perform(&mut self, effect: GossipEffect) -> Option<Event> {
         trace::log_effect(&self.tracker, &effect);
         match effect {
-            GossipEffect::Send { link, message } => self.send(link, wire::MESSAGE, &message.encode(), None),
+            GossipEffect::Send { link, message } => self.send_message(link, &message.encode()),
             GossipEffect::Announce { links, log, seq, eager, bytes, flood } => {
                 self.announce(&links, log, seq, eager, bytes);
                 if flood {
@@ -92,54 +94,67 @@ impl Replicator {
         Event::PullRequest { link, serve, pull }
     }
 
-    /// `counted` is the size that the state machine accounted for, if it differs from the length.
-    fn send(&self, link: Link, tag: u8, bytes: &[u8], counted: Option<u32>) {
-        let counted = counted.unwrap_or(u32::try_from(bytes.len()).expect("a message is below its limit"));
+    fn send_message(&self, link: Link, bytes: &[u8]) {
+        let counted = u32::try_from(bytes.len()).expect("a message is below its limit");
         // A closed link is reported by its own event.
-        self.transport.send(link, tag, bytes, counted);
+        self.transport.send(link, wire::MESSAGE, bytes, counted);
     }
 
+    /// Returns the form of blocks for a link: that of `compression`, if the peer reads it.
+    fn form(&self, link: Link, compression: Compression) -> Form {
+        match compression {
+            Compression::Best if self.tracker.reads_groups(link) => Form::Grouped,
+            Compression::Best | Compression::Fast => Form::Stored(self.tracker.layout(link)),
+        }
+    }
+
+    /// `counted` is the size that the state machine accounted for.
     fn announce(&self, links: &[Link], log: LogId, seq: u64, eager: ClassSet, counted: u32) {
-        for layout in [Layout::Any, Layout::Frames] {
-            let links: Vec<Link> = links.iter().copied().filter(|link| self.tracker.layout(*link) == layout).collect();
+        // A history takes memory at both ends, which is wasted on a peer that gets no events, such as another edge node.
+        let has_data = !eager.without(ClassSet::ALWAYS).is_empty();
+        let compression = if has_data { self.compression } else { Compression::Fast };
+        for form in Form::ALL {
+            let links: Vec<Link> = links.iter().copied().filter(|link| self.form(*link, compression) == form).collect();
             if links.is_empty() {
                 continue;
             }
-            let Some(frame) = self.announcement(log, seq, eager, layout) else {
+            let Some(block) = self.announcement(log, seq, eager, form) else {
                 return tracing::warn!(%log, seq, "a block cannot be announced: it is not readable");
             };
-            let bytes = frame.encode();
-            links.into_iter().for_each(|link| self.send(link, wire::BLOCK, &bytes, Some(counted)));
+            let mut framer = Framer::new(&*self.store, form);
+            for frame in framer.push(block).into_iter().chain(framer.flush()) {
+                for link in &links {
+                    self.transport.send_tagged(*link, frame.clone(), counted);
+                }
+            }
         }
     }
 
     /// Floods a header to all members. It is only a hint, so failure is harmless.
     fn flood(&self, log: LogId, seq: u64) {
-        let header = self.announcement(log, seq, ClassSet::NONE, Layout::Frames);
+        let header = self.announcement(log, seq, ClassSet::NONE, Form::Stored(Layout::Frames));
         for frame in header.iter() {
             self.transport.publish(frame.encode());
         }
     }
 
-    fn announcement(&self, log: LogId, seq: u64, eager: ClassSet, layout: Layout) -> Option<BlockFrame> {
+    fn announcement(&self, log: LogId, seq: u64, eager: ClassSet, form: Form) -> Option<BlockFrame> {
         let header = self.header(log, seq)?;
         let at = BlockRef { log: self.store.log_number(&log)?, seq };
         let mut bodies = Vec::new();
         for digest in header.header.bodies.iter().filter(|body| eager.has(body.class)) {
-            bodies.push((digest.class, self.wire_body(at, digest, layout)?));
+            bodies.push((digest.class, self.wire_body(at, digest, form)?));
         }
         Some(BlockFrame::block(header, bodies))
     }
 
-    /// A body with erased records is sent in encoded form, the only one that can carry its salts.
-    #[expect(clippy::disallowed_methods, reason = "a peer fetches elsewhere what this node lacks")]
-    fn wire_body(&self, at: BlockRef, digest: &BodyDigest, layout: Layout) -> Option<WireBody> {
+    fn wire_body(&self, at: BlockRef, digest: &BodyDigest, form: Form) -> Option<WireBody> {
         if digest.raw_len <= PLAIN_BYTES_MAX
-            && let (Salts::Seed(seed), records) = self.store.body(at, digest.class).ok()??
+            && let Some(body) = plain_body(&*self.store, at, digest.class)
         {
-            return Some(WireBody::Plain { seed, records });
+            return Some(body);
         }
-        Some(WireBody::Encoded(self.store.encoded(at, digest.class, layout).ok()??.0))
+        form.body(&*self.store, at, digest.class)
     }
 
     fn header(&self, log: LogId, seq: u64) -> Option<SignedHeader> {
@@ -167,17 +182,12 @@ impl Replicator {
 
     fn serve(&mut self, link: Link, serve: ServeId, request: Pull) {
         let Some(serving) = self.pending_pulls.remove(&serve) else { return };
-        let layout = self.tracker.layout(link);
+        // Most older bodies are in packs, so they have to be encoded again anyway.
+        let compression = if request.is_catching_up() { Compression::Best } else { self.compression };
+        let form = self.form(link, compression);
         let reads_summaries = self.tracker.reads_summaries(link);
-        let answer = Answer {
-            link,
-            serve,
-            request,
-            layout,
-            reads_summaries,
-            store: self.store.clone(),
-            core: self.core.clone(),
-        };
+        let answer =
+            Answer { link, serve, request, form, reads_summaries, store: self.store.clone(), core: self.core.clone() };
         self.runtime.spawn(answer.send(*serving));
     }
 

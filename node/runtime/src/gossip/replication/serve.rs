@@ -5,17 +5,18 @@ use std::sync::Arc;
 use crossbeam_channel::Sender;
 use tokio::sync::mpsc;
 use vigil_backend::run_blocking;
-use vigil_crdt::transfer::{BlockFrame, WireBody};
-use vigil_crdt::{Layout, LogStore, StoreError};
+use vigil_crdt::transfer::BlockFrame;
+use vigil_crdt::{LogStore, StoreError};
 use vigil_gossip::{End, Event, Link, Part, Pull, ServeId};
-use vigil_gossip_libp2p::Serving;
+use vigil_gossip_libp2p::{EncodedFrame, FrameEncoder, Outgoing, Serving};
 use vigil_model::{BlockRef, ClassSet, LogNumber};
 
+use super::framing::{Form, Framer};
 use crate::base::writing::message::{CoreMessage, send_to_core};
 use crate::crdt::dropped::DroppedBodies;
 use crate::crdt::wire;
 
-/// Number of frames read ahead of the network; each holds at most one block.
+/// Number of frames read ahead of the network; each holds one block or group.
 const READ_AHEAD: usize = 4;
 
 /// The response to one pull.
@@ -23,8 +24,7 @@ pub(crate) struct Answer {
     pub(crate) link: Link,
     pub(crate) serve: ServeId,
     pub(crate) request: Pull,
-    /// What the peer reads.
-    pub(crate) layout: Layout,
+    pub(crate) form: Form,
     pub(crate) reads_summaries: bool,
     pub(crate) store: Arc<dyn LogStore>,
     pub(crate) core: Sender<CoreMessage>,
@@ -36,19 +36,19 @@ impl Answer {
         let (frames, mut read) = mpsc::channel(READ_AHEAD);
         let store = self.store.clone();
         let request = self.request.clone();
-        let Answer { layout, reads_summaries, .. } = self;
+        let Answer { form, reads_summaries, .. } = self;
         let reading =
-            run_blocking(move || Range { store: &*store, request: &request, layout, reads_summaries }.read(&frames));
+            run_blocking(move || Range { store: &*store, request: &request, form, reads_summaries }.send(frames));
         let mut bytes = 0;
         while let Some(frame) = next(&mut read, &mut serving).await {
-            bytes += frame.len() as u64;
-            if serving.send(&frame).await.is_err() {
+            bytes += frame.bytes() as u64;
+            if serving.send_encoded(&frame).await.is_err() {
                 break;
             }
         }
         drop(read);
-        // The reader stops when its channel closes. If it panics, the response has no end marker.
-        if let Ok(last) = reading.await {
+        // The reader stops when its channel closes. If it fails, the response has no end marker.
+        if let Ok(Some(last)) = reading.await {
             finish(serving, &last).await;
         }
         send_to_core(
@@ -60,7 +60,7 @@ impl Answer {
 }
 
 /// Returns the next frame, flushing buffered output before waiting for it.
-async fn next(read: &mut mpsc::Receiver<Vec<u8>>, serving: &mut Serving) -> Option<Vec<u8>> {
+async fn next(read: &mut mpsc::Receiver<EncodedFrame>, serving: &mut Serving) -> Option<EncodedFrame> {
     if let Ok(frame) = read.try_recv() {
         return Some(frame);
     }
@@ -73,6 +73,26 @@ async fn next(read: &mut mpsc::Receiver<Vec<u8>>, serving: &mut Serving) -> Opti
 pub(crate) async fn finish(mut serving: Serving, last: &[u8]) {
     if serving.send(last).await.is_ok() {
         let _ = serving.finish().await;
+    }
+}
+
+/// Compresses the frames of a response, and passes them to the network.
+struct Output {
+    encoder: FrameEncoder,
+    frames: mpsc::Sender<EncodedFrame>,
+    bytes: usize,
+}
+
+impl Output {
+    /// Returns `None` if the response cannot go on.
+    fn send(&mut self, frames: &[Outgoing]) -> Option<()> {
+        for frame in frames {
+            let encoded = self.encoder.encode(frame);
+            let encoded = encoded.inspect_err(|error| tracing::warn!(%error, "cannot compress blocks")).ok()?;
+            self.bytes += encoded.bytes();
+            self.frames.blocking_send(encoded).ok()?;
+        }
+        Some(())
     }
 }
 
@@ -91,16 +111,25 @@ enum Read {
 struct Range<'a> {
     store: &'a dyn LogStore,
     request: &'a Pull,
-    layout: Layout,
+    form: Form,
     reads_summaries: bool,
 }
 
 impl Range<'_> {
-    /// Sends the frames to `frames`, and returns the final one, which says where the range ended.
-    fn read(&self, frames: &mpsc::Sender<Vec<u8>>) -> Vec<u8> {
+    /// Sends the frames to `frames`, and returns the final one, which says where the range ended. Returns `None` if
+    /// one could not be sent.
+    fn send(&self, frames: mpsc::Sender<EncodedFrame>) -> Option<Vec<u8>> {
+        let mut framer = Framer::new(self.store, self.form);
+        let mut output = Output { encoder: FrameEncoder::default(), frames, bytes: 0 };
+        let (next, end) = self.read(&mut framer, &mut output)?;
+        output.send(&framer.flush())?;
+        Some(wire::end(next, end))
+    }
+
+    /// Returns the first seq that was not read, and why.
+    fn read(&self, framer: &mut Framer<'_>, output: &mut Output) -> Option<(u64, End)> {
         let mut next = self.request.from;
-        let mut credit = u64::from(self.request.bytes);
-        let Some(number) = self.store.log_number(&self.request.log) else { return wire::end(next, End::NotHeld) };
+        let Some(number) = self.store.log_number(&self.request.log) else { return Some((next, End::NotHeld)) };
         let dropped = DroppedBodies::of(self.store);
         let pruned = self.store.pruned(number);
         let after = |seq: u64| pruned.next_kept(seq).clamp(seq + 1, self.request.until);
@@ -118,28 +147,23 @@ impl Range<'_> {
                     next = after(next);
                     continue;
                 }
-                Ok(Read::NotHeld) => return wire::end(next, End::NotHeld),
+                Ok(Read::NotHeld) => return Some((next, End::NotHeld)),
                 Err(error) => {
                     tracing::warn!(%error, "a block cannot be sent to a peer");
-                    return wire::end(next, End::NotHeld);
+                    return Some((next, End::NotHeld));
                 }
             };
-            let bytes = wire::block(&frame);
-            let length = bytes.len() as u64;
-            if frames.blocking_send(bytes).is_err() {
-                return wire::end(next, End::Broken);
-            }
             has_sent = true;
             next = frame.seq + 1;
-            credit = credit.saturating_sub(length);
-            if credit == 0 && next < self.request.until {
-                return wire::end(next, End::Credit);
+            output.send(&framer.push(*frame))?;
+            if output.bytes >= self.request.bytes as usize && next < self.request.until {
+                return Some((next, End::Credit));
             }
         }
         match first_dropped {
             // The peer then asks what this node holds, and pauses before it pulls again.
-            Some(seq) if !has_sent => wire::end(seq, End::NotHeld),
-            _ => wire::end(next, End::Done),
+            Some(seq) if !has_sent => Some((seq, End::NotHeld)),
+            _ => Some((next, End::Done)),
         }
     }
 
@@ -162,7 +186,6 @@ impl Range<'_> {
     }
 
     /// Reads the block, or only the bodies, of one seq.
-    #[expect(clippy::disallowed_methods, reason = "a peer fetches elsewhere what this node lacks")]
     fn frame(&self, log: LogNumber, seq: u64, dropped: &DroppedBodies) -> Result<Read, StoreError> {
         let at = BlockRef { log, seq };
         let Some(header) = self.store.header(at)? else { return self.without_header(at, dropped) };
@@ -173,8 +196,8 @@ impl Range<'_> {
         let mut bodies = Vec::new();
         for class in wanted.iter() {
             // A damaged body is left out; the peer fetches it elsewhere.
-            if let Ok(Some(body)) = self.store.encoded(at, class, self.layout) {
-                bodies.push((class, WireBody::Encoded(body.0)));
+            if let Some(body) = self.form.body(self.store, at, class) {
+                bodies.push((class, body));
             }
         }
         // The peer would wait for ever for control records that have just been compacted.

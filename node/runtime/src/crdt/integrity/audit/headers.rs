@@ -62,9 +62,11 @@ impl HeaderFetcher {
         let mut headers = Vec::new();
         let read = async {
             let mut reader = self.transport.pull(link, &request).await.ok()?;
-            for _ in seqs {
-                let RangeFrame::Block(frame) = RangeFrame::decode(&reader.next().await.ok()??).ok()? else { break };
-                headers.push(frame.header?);
+            while from + (headers.len() as u64) < until {
+                let RangeFrame::Blocks(frames) = RangeFrame::decode(&reader.next().await.ok()??).ok()? else { break };
+                for frame in frames {
+                    headers.push(frame.header?);
+                }
             }
             Some(())
         };
