@@ -75,10 +75,14 @@ impl Hosts {
 
     /// Starts `vigil` as rita.
     pub(super) fn vigil(&self, arguments: &str) -> Run {
+        Hosts::vigil_through(self.asked(), arguments)
+    }
+
+    pub(super) fn vigil_through(asked: &Site, arguments: &str) -> Run {
         let output = tempfile::NamedTempFile::new().expect("a file");
         let file = || File::options().append(true).open(output.path()).expect("writable");
         let mut command = clean_command();
-        command.args(arguments.split(' ')).args(["--url", &self.asked().node().url]);
+        command.args(arguments.split(' ')).args(["--url", &asked.node().url]);
         let child = command.env("USER", "rita").current_dir(ROOT).stdout(file()).stderr(file()).spawn();
         Run { child: child.expect("vigil can be run"), output }
     }

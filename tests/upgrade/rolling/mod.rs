@@ -104,7 +104,8 @@ fn an_upgrade_stops_at_the_member_that_fails_and_resumes_there() {
     let fatal = upgrade();
     let is_dead = |_: &Site| history().len() == 5 && hosts.versions()[1] == Value::Null;
     hosts.asked().wait("site-b is dead", is_dead);
-    fatal.interrupt_at("site-b: it does not answer");
+    let printed = fatal.interrupt_at("site-b: it does not answer");
+    assert!(printed.contains("in the turn of site-b, which may be down"), "{printed}");
     hosts.wait_offline(&["site-b"]);
     hosts.vigil("fleet upgrade site-c -y --within 1s").ends(1, "--skip site-b");
     assert!(!history().contains(&"upgrade site-c".to_owned()));
@@ -190,4 +191,40 @@ fn a_restart_needs_its_approvals_and_leaves_no_action_behind() {
     }
     restart.ends(0, "site-b: restarted, healthy and in sync");
     assert_eq!(history(), ["restart site-b"]);
+}
+
+#[test]
+fn commands_that_begin_together_take_turns() {
+    if !namespaces::enter() {
+        return;
+    }
+    let hosts = Hosts::start(&vigil_bin(), "automatic");
+    for name in ["site-a", "site-b"] {
+        // The directory exists while a member is away, so an overlapping restart fails. The action ends earlier.
+        sabotage(name, "mkdir ../away || exit 1; (sleep 2; end node; rmdir ../away; begin node) >late.log 2>&1 &");
+    }
+    for asked in [hosts.asked(), &hosts.cluster.sites[1]] {
+        let first = hosts.vigil("fleet restart site-a -y --wait-offline 2m");
+        let second = Hosts::vigil_through(asked, "fleet restart site-b -y --wait-offline 2m");
+        first.ends(0, "site-a: restarted, healthy and in sync");
+        second.ends(0, "site-b: restarted, healthy and in sync");
+    }
+    assert_eq!(history().len(), 4);
+}
+
+#[test]
+fn events_in_a_shared_directory_of_cold_storage_do_not_hold_up_the_asked_member() {
+    if !namespaces::enter() {
+        return;
+    }
+    let hosts = Hosts::start(&vigil_bin(), "automatic");
+    let store = tempfile::tempdir_in(hosts.asked().dir.parent().expect("a parent")).expect("a directory");
+    for name in NAMES {
+        add_settings(name, &format!("archive: {{to: 'file://{}', after: 2s, keep_local: 3s}}", store.path().display()));
+    }
+    hosts.vigil("fleet restart -y --wait-offline 2m").ends(0, "NODE");
+    hosts.asked().client().ingest(r#"{"message":"cold"}"#);
+    let report = |site: &Site| site.client().get("/v1/redundancy", &[]).expect("the node answers").json();
+    hosts.asked().wait_for("only cold storage has it", report, |it| it["archive"] == 1 && it["only_here"] == 1);
+    hosts.vigil("fleet restart site-c -y").ends(0, "site-c: restarted, healthy and in sync");
 }

@@ -3,7 +3,9 @@
 //! The command drives this through routes that `375b0c6` has, and keeps no state: versions, logs and actions in the
 //! cluster say how far an earlier run has come. A member's action is requested only at its turn, so none lies in wait.
 
+mod claim;
 mod goal;
+mod progress;
 mod roster;
 mod safety;
 #[cfg(test)]
@@ -104,7 +106,7 @@ fn run(context: &Context, args: &GroupArgs, goal: &Goal) -> Result<Exit, Failure
         turn::withdraw(&client, &action.id, "its member is skipped")?;
     }
 
-    driver.withdraw_on_interrupt();
+    driver.handle_interrupt();
     let result = take_turns(&mut driver, &mut roster, &mut view, args.wait_offline);
     let rows = roster.rows(&view);
     let printed = roster::print(context, &rows);

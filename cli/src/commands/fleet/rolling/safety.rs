@@ -7,6 +7,7 @@ use vigil_fleet::Role;
 use vigil_model::Timestamp;
 use vigil_model::units::events_text;
 
+use super::claim::rank;
 use super::view::{Member, OPEN, View};
 use crate::commands::alerts::front;
 
@@ -33,6 +34,10 @@ pub(super) enum Obstacle {
     Undelivered,
     #[error("the action {id}, which restarts {member}, has not ended")]
     OtherRestart { member: String, id: String },
+    #[error("another command has claimed the next turn, for {0}")]
+    OtherClaim(String),
+    #[error("{0} has not confirmed in time that no other command is taking a turn")]
+    Unconfirmed(String),
     #[error("{member} was restarted lately, and {unfit}")]
     OnProbation { member: String, unfit: Unfit },
     #[error("no other member has a complete and reachable copy of the {class} of {author}")]
@@ -50,7 +55,10 @@ impl Obstacle {
             Obstacle::OtherRestart { member, id } => {
                 format!("see `vigil act show {id}`, or pass `--skip {member}` if that member stays offline")
             }
-            Obstacle::OnProbation { member, .. } => format!("repair {member}, or pass `--skip {member}`"),
+            Obstacle::OtherClaim(_) => "let that command end, or wait two minutes if it was stopped".to_owned(),
+            Obstacle::Unconfirmed(member) | Obstacle::OnProbation { member, .. } => {
+                format!("repair {member}, or pass `--skip {member}`")
+            }
             Obstacle::LastHolder { .. } => "`vigil placement` shows which holder must return or catch up".to_owned(),
             Obstacle::LastFullCopy | Obstacle::OnlyCopy(_) => {
                 "bring back or add a member that keeps everything, or restart this one by hand".to_owned()
@@ -113,7 +121,7 @@ impl View {
             let is_skipped = skipped.contains(&action.node);
             if OPEN.contains(&action.state) {
                 // Of two commands that run at once, the later gives way.
-                let goes_first = own.is_none_or(|own| (requested(action), &action.id) < (requested(own), &own.id));
+                let goes_first = own.is_none_or(|own| rank(action) < rank(own));
                 if goes_first && (other.answers() || !is_skipped) {
                     let id = front(&action.id).to_owned();
                     return Err(Obstacle::OtherRestart { member: action.node.clone(), id });
@@ -155,6 +163,6 @@ impl View {
 }
 
 /// An action whose time cannot be read counts as new.
-fn requested(action: &ActionView) -> Timestamp {
+pub(super) fn requested(action: &ActionView) -> Timestamp {
     action.requested.parse().unwrap_or(Timestamp::MAX)
 }

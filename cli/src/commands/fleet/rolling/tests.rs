@@ -1,16 +1,18 @@
 //! Tests of the decision whether a member may go, in clusters that are costly to set up with real nodes.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use vigil_backend::{
     ActionView, AuthorPlacement, ClassPlacement, FleetNode, HolderStatus, MemberPlacement, PeerState, PeerStatus,
-    ProblemStatus,
+    ProblemStatus, Redundancy,
 };
 use vigil_model::Timestamp;
 
+use super::claim::{CLAIMS, first_rival, unended};
 use super::goal::{Goal, Release};
+use super::progress::Progress;
 use super::safety::{Obstacle, Unfit};
-use super::view::{Member, View};
+use super::view::{Member, View, events_without_stand_in};
 
 /// Members in step, with names of one letter. The last one is asked.
 fn cluster(names: &str) -> View {
@@ -120,4 +122,38 @@ fn the_count_of_releases_orders_equal_versions() {
     assert!(["0.1.0+4", "0.1.0+10", "0.2.0"].into_iter().all(|version| goal.accepts(version)));
     assert!(!["0.1.0+3", "0.1.0", "", "0.2", "next"].into_iter().any(|version| goal.accepts(version)));
     assert_eq!(vigil_runtime::VERSION.parse::<Release>().expect("a version").to_string(), vigil_runtime::VERSION);
+}
+
+#[test]
+fn a_claim_counts_until_it_is_named_or_expires() {
+    let mut view = cluster("abcz");
+    let claim = |name, age| ActionView { reason: CLAIMS.to_owned(), ..restart(&view, name, "observed", age) };
+    let mut actions = vec![claim("a", 0), claim("b", 1), claim("c", 3)];
+    view.claims = unended(&actions);
+    assert_eq!(first_rival(&view, None), Some(&actions[1]));
+    actions.push(ActionView { reason: "gives up the claim b".to_owned(), ..ActionView::default() });
+    view.claims = unended(&actions);
+    assert_eq!(first_rival(&view, None), Some(&actions[0]));
+    assert_eq!(first_rival(&view, Some(&actions[0])), None);
+}
+
+#[test]
+fn cold_storage_stands_in_unless_it_is_unreachable() {
+    for (problem, expected) in [("it is on the file system of the data", 7), ("connection refused", 307)] {
+        let archive_problem = problem.to_owned();
+        let report = Redundancy { events: 307, archive: 300, only_here: 307, archive_problem, ..Redundancy::default() };
+        assert_eq!(events_without_stand_in(&report), expected);
+    }
+}
+
+#[test]
+fn a_line_in_which_only_figures_change_is_rarely_repeated() {
+    let begun = Instant::now();
+    let mut progress = Progress::default();
+    let mut admits = |line, seconds| progress.admits(line, begun + Duration::from_secs(seconds));
+    assert!(admits("site-1: 900 bytes are free", 0));
+    assert!(!admits("site-1: 80 bytes are free", 1));
+    assert!(admits("site-1: 70 bytes are free", 30));
+    assert!(admits("site-2: 70 bytes are free", 31));
+    assert!(!admits("site-2: 70 bytes are free", 99));
 }

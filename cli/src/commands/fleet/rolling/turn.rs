@@ -6,11 +6,13 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use serde_json::json;
-use vigil_backend::{ActionState, ActionView};
+use vigil_backend::{ActionRequest, ActionState, ActionView};
 use vigil_client::{Client, Exit, Failure, read_list};
 use vigil_model::units::duration_text;
 
+use super::claim::{Claim, first_rival, rank};
 use super::goal::Goal;
+use super::progress::Progress;
 use super::safety::{Obstacle, Unfit};
 use super::view::{Member, Observer, View};
 use crate::Context;
@@ -32,7 +34,9 @@ pub(super) struct Driver<'a> {
     within: Duration,
     /// The id of the action that has been requested and has not started.
     waiting: Arc<Mutex<Option<String>>>,
-    last_note: String,
+    /// The claim to the turn that is under way.
+    in_turn: Arc<Mutex<Option<Claim>>>,
+    progress: Progress,
 }
 
 /// How a turn has ended, unless it has failed.
@@ -40,6 +44,13 @@ pub(super) enum Outcome {
     Back,
     /// Nothing has happened to the member, which may get another turn.
     Postponed,
+}
+
+/// The right to restart a member now.
+struct Clearance {
+    claim: Claim,
+    /// The member's logs so far.
+    logs: BTreeSet<String>,
 }
 
 /// What is known about a requested action.
@@ -89,17 +100,35 @@ impl<'a> Driver<'a> {
         within: Duration,
     ) -> Driver<'a> {
         let observer = Observer::new(client.clone());
-        Driver { context, client, observer, goal, skipped, within, waiting: Arc::default(), last_note: String::new() }
+        Driver {
+            context,
+            client,
+            observer,
+            goal,
+            skipped,
+            within,
+            waiting: Arc::default(),
+            in_turn: Arc::default(),
+            progress: Progress::default(),
+        }
     }
 
-    /// Lets Ctrl-C withdraw the action that waits, which would otherwise start with nobody watching.
-    pub(super) fn withdraw_on_interrupt(&self) {
+    /// Lets Ctrl-C withdraw the action that waits, which would otherwise start with nobody watching, and say what
+    /// is left unfinished.
+    pub(super) fn handle_interrupt(&self) {
         let client = self.client.clone();
         let waiting = self.waiting.clone();
+        let in_turn = self.in_turn.clone();
         crate::interrupt::watch(move || {
             if let Some(id) = waiting.lock().take() {
                 withdraw_or_warn(&client, &id, "the command was interrupted");
             }
+            let Some(claim) = in_turn.lock().take() else {
+                print_stderr("interrupted; no further member is restarted");
+                return;
+            };
+            let name = one_line(&claim.action.node);
+            print_stderr(&format!("warning: interrupted in the turn of {name}, which may be down; see: vigil peers"));
         });
     }
 
@@ -116,10 +145,15 @@ impl<'a> Driver<'a> {
     }
 
     pub(super) fn take_turn(&mut self, name: &str) -> Result<Outcome, Failure> {
-        let Some(earlier_logs) = self.await_clearance(name)? else { return Ok(Outcome::Postponed) };
-        let body = json!({ "actions": [self.goal.request(name)] });
-        let queued = read_list::<ActionView>(&self.client.post_json("/v1/actions", &[], &body)?, "actions")?.pop();
-        let action = queued.ok_or_else(|| Failure::new(Exit::No, "the node has queued no action"))?;
+        let Some(Clearance { claim, logs }) = self.await_clearance(name)? else { return Ok(Outcome::Postponed) };
+        *self.in_turn.lock() = Some(claim);
+        let outcome = self.restart(name, logs);
+        *self.in_turn.lock() = None;
+        outcome
+    }
+
+    fn restart(&mut self, name: &str, earlier_logs: BTreeSet<String>) -> Result<Outcome, Failure> {
+        let action = queue(&self.client, &self.goal.request(name))?;
         self.note(&format!("{name}: requested `{}` as the action {}", action.summary, front(&action.id)));
         *self.waiting.lock() = Some(action.id.clone());
 
@@ -131,9 +165,9 @@ impl<'a> Driver<'a> {
         outcome
     }
 
-    /// Waits until the member may go, and returns its logs. Returns `None` if it has gone offline, or an earlier
+    /// Waits until the member may go, and claims the turn. Returns `None` if it has gone offline, or an earlier
     /// action has upgraded it meanwhile.
-    fn await_clearance(&mut self, name: &str) -> Result<Option<BTreeSet<String>>, Failure> {
+    fn await_clearance(&mut self, name: &str) -> Result<Option<Clearance>, Failure> {
         let begun = Instant::now();
         let mut has_counted_copies = false;
         loop {
@@ -143,7 +177,11 @@ impl<'a> Driver<'a> {
             let obstacle = match view.check_may_go(member, self.skipped, None) {
                 Err(Obstacle::Silent) => return Ok(None),
                 Err(obstacle) => obstacle,
-                Ok(()) if has_counted_copies || !member.is_asked() => return Ok(Some(member.logs.clone())),
+                Ok(()) if has_counted_copies || !member.is_asked() => match self.claim_turn(name, &view)? {
+                    Ok(clearance) => return Ok(Some(clearance)),
+                    Err(Obstacle::Silent) => return Ok(None),
+                    Err(obstacle) => obstacle,
+                },
                 // Others may have dropped events by their own limits. Counting is slow, so a new view follows.
                 Ok(()) => match self.observer.events_only_here()? {
                     0 => {
@@ -159,6 +197,32 @@ impl<'a> Driver<'a> {
             }
             self.note(&format!("{name}: waiting, because {obstacle}"));
             std::thread::sleep(POLL_INTERVAL);
+        }
+    }
+
+    /// Claims the turn, and checks again that the member may go, now that no other command can begin a turn.
+    fn claim_turn(&mut self, name: &str, view: &View) -> Result<Result<Clearance, Obstacle>, Failure> {
+        if let Some(rival) = first_rival(view, None) {
+            return Ok(Err(Obstacle::OtherClaim(rival.node.clone())));
+        }
+        let claim = Claim::make(&self.client, self.goal.request(name))?;
+        if let Err(obstacle) = claim.exchange(self.goal, view, self.skipped) {
+            return Ok(Err(obstacle));
+        }
+        loop {
+            let view = self.observe()?;
+            let Some(member) = view.member(name) else { return Ok(Err(Obstacle::Silent)) };
+            let verdict = match first_rival(&view, Some(&claim.action)) {
+                // The later command gives way, unless it has gone ahead before this claim was written.
+                Some(rival) if claim.is_usable() && rank(&claim.action) < rank(rival) => {
+                    std::thread::sleep(POLL_INTERVAL);
+                    continue;
+                }
+                Some(rival) => Err(Obstacle::OtherClaim(rival.node.clone())),
+                None if claim.is_usable() => view.check_may_go(member, self.skipped, None),
+                None => Err(Obstacle::Unconfirmed(name.to_owned())),
+            };
+            return Ok(verdict.map(|()| Clearance { claim, logs: member.logs.clone() }));
         }
     }
 
@@ -196,6 +260,10 @@ impl<'a> Driver<'a> {
         attempt.action = self.client.fetch_json(&path_of(&attempt.action.id), &[])?;
         if !is_waiting(&attempt.action) {
             *self.waiting.lock() = None;
+            // Until now, the waiting action has held up other commands by itself.
+            if let Some(claim) = self.in_turn.lock().as_mut() {
+                claim.renew();
+            }
         }
         Ok(view)
     }
@@ -277,9 +345,8 @@ impl<'a> Driver<'a> {
 
     /// Shows progress, unless it is the same as before.
     pub(super) fn note(&mut self, text: &str) {
-        if text != self.last_note {
+        if self.progress.admits(text, Instant::now()) {
             self.context.style.note(&one_line(text));
-            text.clone_into(&mut self.last_note);
         }
     }
 }
@@ -321,6 +388,12 @@ pub(super) fn is_waiting(action: &ActionView) -> bool {
 /// A node that restarts, or the proxy before it, fails in many ways. Only a lack of rights is final.
 fn may_pass(failure: &Failure) -> bool {
     failure.exit != Exit::Denied
+}
+
+pub(super) fn queue(client: &Client, request: &ActionRequest) -> Result<ActionView, Failure> {
+    let answer = client.post_json("/v1/actions", &[], &json!({ "actions": [request] }))?;
+    let queued = read_list::<ActionView>(&answer, "actions")?.pop();
+    queued.ok_or_else(|| Failure::new(Exit::No, "the node has queued no action"))
 }
 
 /// Cancels an action that has not started. A member that is offline learns of that when it returns.

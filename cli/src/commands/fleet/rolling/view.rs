@@ -11,6 +11,7 @@ use vigil_client::{Client, Failure};
 use vigil_fleet::Role;
 use vigil_model::{LogId, Timestamp};
 
+use super::claim;
 use super::goal::Goal;
 use crate::commands::{fleet, peers, sync};
 use crate::output::relative_time;
@@ -23,9 +24,13 @@ const SAMPLE_AGE_MAX: Duration = Duration::from_secs(30);
 const ACTIONS_MAX: usize = 1_000;
 /// The report on redundancy reads the headers of all blocks.
 const REDUNDANCY_TIME_LIMIT: Duration = Duration::from_secs(120);
+/// The value of `archive_problem` for a directory that works, but would be lost with the disk. It has no code.
+const SAME_DISK: &str = "it is on the file system of the data";
 
 pub(super) const OPEN: [ActionState; 3] = [ActionState::Queued, ActionState::AwaitingApproval, ActionState::Running];
 const HAS_RUN: [ActionState; 3] = [ActionState::Done, ActionState::Failed, ActionState::Unknown];
+const HAS_NOT_RUN: [ActionState; 4] =
+    [ActionState::Observed, ActionState::Refused, ActionState::Cancelled, ActionState::TimedOut];
 
 /// The cluster at one moment.
 #[derive(Default)]
@@ -35,6 +40,8 @@ pub(super) struct View {
     pub(super) placement: PlacementStatus,
     /// The actions that restart a node and are open or have run: first the open ones, and of each kind the newest first.
     pub(super) restarts: Vec<ActionView>,
+    /// The claims to a turn that have not ended, however old they are.
+    pub(super) claims: Vec<ActionView>,
     /// The blocks that the node that is asked has gained within about [`LAG_MAX`].
     pub(super) recent_blocks: u64,
     /// Whether that node leaves some events to others, although no placement rule says so.
@@ -93,7 +100,9 @@ impl Observer {
     }
 
     pub(super) fn observe(&mut self) -> Result<View, Failure> {
-        // The logs come first. Once they show a restart, the version and the health are thus those of the new process.
+        // Once a claim shows as ended, all that is read after it shows what its turn has left behind.
+        let claims = claim::unended(&self.restarts(&[&OPEN[..], &HAS_RUN, &HAS_NOT_RUN].concat())?);
+        // The logs come next. Once they show a restart, the version and the health are thus those of the new process.
         let cluster: ClusterStatus = self.client.fetch_json("/v1/cluster", &[("full", "true".to_owned())])?;
         let recent_blocks = self.note_blocks(cluster.logs.iter().map(|log| log.blocks).sum());
         let peers = peers::fetch(&self.client)?;
@@ -112,22 +121,21 @@ impl Observer {
         let asked_lacks_events = !has_rule && sync::relies_on_holders(&self.client)?;
         let mut restarts = self.restarts(&OPEN)?;
         restarts.extend(self.restarts(&HAS_RUN)?);
-        Ok(View { members, placement, restarts, recent_blocks, asked_lacks_events, now: relative_time::now() })
+        restarts.retain(|action| !claim::is_notice(action));
+        Ok(View { members, placement, restarts, claims, recent_blocks, asked_lacks_events, now: relative_time::now() })
     }
 
     /// Counts the events that only the node that is asked holds, unless they may be on their way to the others.
     pub(super) fn events_only_here(&self) -> Result<u64, Failure> {
         let client = self.client.clone().with_timeout(REDUNDANCY_TIME_LIMIT);
         let report = || client.fetch_json::<Redundancy>("/v1/redundancy", &[]);
-        // A backup answers no query.
-        let alone = |it: &Redundancy| it.only_here.max(it.events.saturating_sub(it.members + it.archive));
         let earlier = report()?;
-        if alone(&earlier) == 0 {
+        if events_without_stand_in(&earlier) == 0 {
             return Ok(0);
         }
         std::thread::sleep(LAG_MAX);
         let later = report()?;
-        Ok(alone(&later).saturating_sub(later.events.saturating_sub(earlier.events)))
+        Ok(events_without_stand_in(&later).saturating_sub(later.events.saturating_sub(earlier.events)))
     }
 
     fn restarts(&self, states: &[ActionState]) -> Result<Vec<ActionView>, Failure> {
@@ -146,4 +154,13 @@ impl Observer {
         self.samples.push_back((Instant::now(), blocks));
         blocks.saturating_sub(earlier)
     }
+}
+
+/// Returns at least how many events nobody could read while the node is down. The report is about losing its disk.
+pub(super) fn events_without_stand_in(report: &Redundancy) -> u64 {
+    // A backup answers no query, and damaged events are out of reach already.
+    let nowhere_else = report.events.saturating_sub(report.members + report.archive + report.damaged);
+    // A restart leaves the disk in place, with any cold storage on it.
+    let staying = if report.archive_problem == SAME_DISK { report.archive } else { 0 };
+    nowhere_else.max(report.only_here.saturating_sub(staying))
 }
