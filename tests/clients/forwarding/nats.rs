@@ -119,7 +119,7 @@ fn events_pass_through_jetstream_despite_kills_of_all_three() {
 fn messages_that_a_stream_discards_unread_are_reported_and_others_are_not() {
     let place = tempfile::tempdir().expect("a directory");
     let port = free_port();
-    let _server = start(place.path(), port);
+    let server = start(place.path(), port);
     let source = |subject: &str| {
         let url = format!("nats://127.0.0.1:{port}");
         json!({"input": "nats", "url": url, "token": TOKEN, "stream": "SHOP", "subject": subject, "format": "ndjson"})
@@ -170,4 +170,34 @@ fn messages_that_a_stream_discards_unread_are_reported_and_others_are_not() {
     send(87..90);
     site.start();
     wait_row(site, "source:=all event.action:=sequence_gap nats.lost:=7");
+
+    // A deleted consumer takes its position with it.
+    wait_acknowledged(site, "vigil-all");
+    site.stop();
+    assert_eq!(request(port, "CONSUMER.DELETE.SHOP.vigil-all", &json!({})).expect("it answers")["success"], true);
+    send(90..140);
+    site.start();
+    let gap = wait_row(site, "source:=all event.action:=possible_gap");
+    assert!(gap["message"].to_string().contains("up to 30 unread messages"), "{gap}");
+
+    // A server that restarts forgets that it has skipped expired messages.
+    wait_acknowledged(site, "vigil-all");
+    site.stop();
+    send(140..145);
+    let limit_age = |nanos: u64| {
+        let config = json!({"name": "SHOP", "subjects": ["shop.>"], "max_age": nanos});
+        assert_eq!(request(port, "STREAM.UPDATE.SHOP", &config).expect("it answers")["config"]["max_age"], nanos);
+    };
+    let info = |_: &Site| request(port, "STREAM.INFO.SHOP", &json!({})).unwrap_or_default();
+    limit_age(1_000_000_000);
+    site.wait_for("all have expired", info, |info| info["state"]["messages"] == 0);
+    limit_age(0);
+    site.start();
+    wait_row(site, "source:=all nats.lost:=5");
+    drop(server);
+    let _server = start(place.path(), port);
+    site.wait_for("the server is back", info, |info| info["state"]["last_seq"] == 145);
+    send(145..146);
+    wait_row(site, "source:=all n:=145");
+    assert_eq!(site.client().count("source:=all event.dataset:=nats.problem"), 4);
 }

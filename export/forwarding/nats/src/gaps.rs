@@ -18,6 +18,8 @@ use crate::NatsError;
 
 /// How often the server is asked for its numbers, since a gap may have no message after it.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
+/// After its restart, a server gives a slightly different time for the creation of the same consumer.
+const CREATION_TOLERANCE_MS: u64 = 1_000;
 
 /// Messages that were discarded unread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,6 +28,8 @@ pub enum Gap {
     Lost(u64),
     /// This many were gone before the consumer's filter saw them.
     Unexamined(u64),
+    /// This many are gone since the checkpoint, and so is the consumer that knew whether any node had read them.
+    Untracked(u64),
 }
 
 impl Gap {
@@ -33,41 +37,54 @@ impl Gap {
     pub fn lost(self) -> u64 {
         match self {
             Gap::Lost(count) => count,
-            Gap::Unexamined(_) => 0,
+            Gap::Unexamined(_) | Gap::Untracked(_) => 0,
         }
     }
 }
 
 impl fmt::Display for Gap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (Gap::Lost(count) | Gap::Unexamined(count)) = *self;
+        let (Gap::Lost(count) | Gap::Unexamined(count) | Gap::Untracked(count)) = *self;
         let messages = if count == 1 { "message" } else { "messages" };
-        write!(f, "the stream discarded {count} unread {messages}")?;
+        let bound = if matches!(self, Gap::Untracked(_)) { "up to " } else { "" };
+        write!(f, "the stream discarded {bound}{count} unread {messages}")?;
         match self {
             Gap::Lost(_) => write!(f, "; raise its limits"),
+            Gap::Untracked(_) => write!(f, ", and the consumer that knew how many was deleted or replaced"),
             Gap::Unexamined(_) => write!(f, ", and NATS cannot tell how many matched `subject`; raise its limits"),
         }
     }
 }
 
 /// Where a node has last seen a consumer. A purge moves the server's own position on, and leaves no other trace.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Checkpoint {
+    stream: String,
     /// Tells the consumer from an earlier one with its name.
-    created: String,
+    created_ms: i64,
     reached: Reached,
+    takes_everything: bool,
+    last_unexamined: u64,
 }
 
 impl Checkpoint {
-    /// Whether both lead to the same gaps, so that the later one need not be saved.
+    /// Whether both lead to the same gaps as long as the consumer exists, so that saving the later one can wait.
     pub fn is_equivalent(&self, other: &Checkpoint) -> bool {
-        let offset = |reached: Reached| reached.message.wrapping_sub(reached.delivery);
-        self.created == other.created && offset(self.reached) == offset(other.reached)
+        let essence = |it: &Checkpoint| {
+            let offset = it.takes_everything.then_some(it.reached.message.wrapping_sub(it.reached.delivery));
+            (it.created_ms, offset, it.last_unexamined)
+        };
+        essence(self) == essence(other)
+    }
+
+    /// Returns the last message that has been read or reported.
+    fn last_accounted(&self) -> u64 {
+        self.reached.message.max(self.last_unexamined)
     }
 }
 
 /// How far a consumer has come.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Reached {
     message: u64,
     delivery: u64,
@@ -97,7 +114,7 @@ impl Reached {
 
 pub(crate) struct GapFinder {
     stream: Stream,
-    consumer_created: String,
+    consumer_created_ms: i64,
     reached: Reached,
     takes_everything: bool,
     has_newer_filter: bool,
@@ -106,6 +123,8 @@ pub(crate) struct GapFinder {
     /// The last message that was counted as unexamined, and how many of them are not yet reported.
     last_unexamined: u64,
     unexamined: u64,
+    /// The size of a [`Gap::Untracked`] that is not yet reported.
+    untracked: u64,
     looked_at: Instant,
 }
 
@@ -116,31 +135,60 @@ impl GapFinder {
         let stream::Info { config, state, .. } = stream.cached_info().clone();
         let mut finder = GapFinder {
             stream,
-            consumer_created: consumer.created.to_string(),
+            consumer_created_ms: millis(consumer.created.unix_timestamp_nanos()),
             reached: Reached::of(consumer),
             takes_everything: !has_newer_filter && takes_everything(&consumer.config, &config),
             has_newer_filter,
             had_holes: state.messages > 0 && state.first_sequence + state.messages <= state.last_sequence,
             last_unexamined: 0,
             unexamined: 0,
+            untracked: 0,
             looked_at: Instant::now(),
         };
         finder.note_unexamined(&state, consumer);
         Ok(finder)
     }
 
-    /// Returns `None` if the consumer skips messages anyway.
+    /// Returns `None` while a gap is known and not yet reported, so that it is found again after a crash.
     pub(crate) fn checkpoint(&self) -> Option<Checkpoint> {
-        self.takes_everything.then(|| Checkpoint { created: self.consumer_created.clone(), reached: self.reached })
+        (self.unexamined == 0 && self.untracked == 0).then(|| Checkpoint {
+            stream: self.stream.cached_info().config.name.clone(),
+            created_ms: self.consumer_created_ms,
+            reached: self.reached,
+            takes_everything: self.takes_everything,
+            last_unexamined: self.last_unexamined,
+        })
     }
 
     pub(crate) fn resume(&mut self, from: &Checkpoint) {
-        if self.takes_everything
-            && from.created == self.consumer_created
-            && from.reached.message <= self.reached.message
-        {
+        let stream = self.stream.cached_info();
+        if from.stream != stream.config.name {
+            return;
+        }
+        if from.created_ms.abs_diff(self.consumer_created_ms) > CREATION_TOLERANCE_MS {
+            self.untracked = self.discarded_between_consumers(from);
+            return;
+        }
+        // A server that has lost the end of the stream uses those numbers again.
+        if from.last_accounted() > stream.state.last_sequence {
+            return;
+        }
+        // The checkpoint may be ahead, since a server that restarts forgets what it has skipped after its last delivery.
+        if self.takes_everything && from.takes_everything {
             self.reached = from.reached;
         }
+        self.unexamined = self.unexamined.min(self.last_unexamined.saturating_sub(from.last_accounted()));
+        self.last_unexamined = self.last_unexamined.max(from.last_accounted());
+    }
+
+    /// Counts the messages that are gone between the checkpoint of an earlier consumer and the start of this one.
+    fn discarded_between_consumers(&self, earlier: &Checkpoint) -> u64 {
+        let stream = self.stream.cached_info();
+        let is_new_stream = millis(stream.created.unix_timestamp_nanos()) > earlier.created_ms;
+        let accounted = if is_new_stream { 0 } else { earlier.last_accounted() };
+        let undelivered = self.reached.message.saturating_sub(self.reached.delivery);
+        let last_discarded = stream.state.first_sequence.saturating_sub(1);
+        undelivered.min(last_discarded).saturating_sub(accounted)
     }
 
     /// Returns what has been discarded up to these messages, which are the next that this node has got.
@@ -154,6 +202,9 @@ impl GapFinder {
         }
         if skipped > 0 && took_everything && self.takes_everything {
             return Some(Gap::Lost(skipped));
+        }
+        if self.untracked > 0 {
+            return Some(Gap::Untracked(std::mem::take(&mut self.untracked)));
         }
         let unexamined = std::mem::take(&mut self.unexamined);
         (unexamined > 0).then_some(Gap::Unexamined(unexamined))
@@ -200,6 +251,10 @@ impl GapFinder {
     fn discards_unread(&self) -> bool {
         self.stream.cached_info().config.retention == stream::RetentionPolicy::Limits
     }
+}
+
+fn millis(nanos: i128) -> i64 {
+    (nanos / 1_000_000).try_into().unwrap_or(i64::MAX)
 }
 
 /// Whether a setting of NATS 2.10 may keep messages from the consumer. The client's types leave those out.

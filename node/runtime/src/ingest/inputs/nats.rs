@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tokio::sync::watch;
 use tokio::task::{JoinSet, block_in_place};
@@ -22,6 +22,8 @@ use crate::base::{clock, wait};
 const RECONNECT_PAUSE: Duration = Duration::from_secs(1);
 /// How long a gap stays a warning of the node.
 const WARN_FOR: Duration = Duration::from_secs(60 * 60);
+/// How often a checkpoint is saved that matters only if the consumer is deleted.
+const SAVE_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Debug, thiserror::Error)]
 enum ReadError {
@@ -98,11 +100,20 @@ impl Troubles {
     }
 }
 
+/// How far a reader has come, and how much of that is in its file.
+struct Position {
+    latest: Option<Checkpoint>,
+    saved: Option<Checkpoint>,
+    saved_at: Instant,
+}
+
 impl Reader {
     async fn run(self) {
         let source = self.source();
         let mut troubles = Troubles::default();
-        while let Err(error) = self.read(&mut troubles).await {
+        let saved = block_in_place(|| self.read_checkpoint());
+        let mut position = Position { latest: saved.clone(), saved, saved_at: Instant::now() };
+        while let Err(error) = self.read(&mut troubles, &mut position).await {
             if !std::mem::replace(&mut troubles.is_failing, true) {
                 tracing::warn!(source = source.spec.name, %error, "cannot read from NATS; retrying");
             }
@@ -114,19 +125,19 @@ impl Reader {
             }
         }
         source.counts().set_unread_paths(None);
+        self.save_checkpoint(&mut position);
     }
 
     /// Reads over one connection, until that fails or the reader is stopped.
-    async fn read(&self, troubles: &mut Troubles) -> Result<(), ReadError> {
+    async fn read(&self, troubles: &mut Troubles, position: &mut Position) -> Result<(), ReadError> {
         let NatsInput { endpoint, stream, consumer, subject } = &self.settings;
         let server = block_in_place(|| self.surroundings.nats(endpoint, TIMEOUT_DEFAULT))?;
         let opened = self.unless_stopped(Consumer::open(server, stream, consumer, subject)).await;
         let Some(mut consumer) = opened.transpose()? else { return Ok(()) };
-        let mut saved = block_in_place(|| self.read_checkpoint());
-        if let Some(checkpoint) = &saved {
+        if let Some(checkpoint) = &position.latest {
             consumer.resume(checkpoint);
         }
-        self.save_checkpoint(&consumer, &mut saved);
+        self.note_checkpoint(&consumer, position);
         while let Some(received) = self.unless_stopped(consumer.receive()).await.transpose()? {
             // An open consumer is not enough, since the server may decline each request.
             troubles.is_failing = false;
@@ -136,11 +147,12 @@ impl Reader {
             }
             self.source().counts().set_unread_paths(troubles.warning());
             if received.is_empty() {
+                self.note_checkpoint(&consumer, position);
                 continue;
             }
             let mut batch = block_in_place(|| self.decode(&received));
             intake::store(&*self.backend, &mut batch).await?;
-            self.save_checkpoint(&consumer, &mut saved);
+            self.note_checkpoint(&consumer, position);
             consumer.acknowledge(received).await?;
         }
         Ok(())
@@ -150,21 +162,32 @@ impl Reader {
         serde_json::from_slice(&std::fs::read(&self.checkpoint_file).ok()?).ok()
     }
 
-    fn save_checkpoint(&self, consumer: &Consumer, saved: &mut Option<Checkpoint>) {
-        let is_new = |checkpoint: &Checkpoint| !saved.as_ref().is_some_and(|saved| saved.is_equivalent(checkpoint));
-        let Some(checkpoint) = consumer.checkpoint().filter(is_new) else { return };
+    fn note_checkpoint(&self, consumer: &Consumer, position: &mut Position) {
+        let Some(checkpoint) = consumer.checkpoint() else { return };
+        let can_wait = position.saved.as_ref().is_some_and(|saved| saved.is_equivalent(&checkpoint));
+        position.latest = Some(checkpoint);
+        if !can_wait || position.saved_at.elapsed() >= SAVE_INTERVAL {
+            self.save_checkpoint(position);
+        }
+    }
+
+    fn save_checkpoint(&self, position: &mut Position) {
+        if position.latest == position.saved {
+            return;
+        }
         let write = || -> std::io::Result<()> {
             if let Some(directory) = self.checkpoint_file.parent() {
                 std::fs::create_dir_all(directory)?;
             }
-            let bytes = serde_json::to_vec(&checkpoint)?;
+            let bytes = serde_json::to_vec(&position.latest)?;
             vigil_os::replace(&self.checkpoint_file, &bytes, vigil_os::PRIVATE, Durability::Durable)
         };
         if let Err(error) = block_in_place(write) {
             let source = &self.source().spec.name;
             tracing::warn!(source, %error, "cannot save the position in NATS, so a gap may be missed or reported twice");
         }
-        *saved = Some(checkpoint);
+        position.saved.clone_from(&position.latest);
+        position.saved_at = Instant::now();
     }
 
     fn decode(&self, received: &Received) -> Batch {
@@ -191,7 +214,7 @@ impl Reader {
     fn write_gap(&self, gap: Gap, now: Timestamp, batch: &mut Batch) {
         let action = match gap {
             Gap::Lost(_) => "sequence_gap",
-            Gap::Unexamined(_) => "possible_gap",
+            Gap::Unexamined(_) | Gap::Untracked(_) => "possible_gap",
         };
         let message = gap.to_string();
         let fields = [
