@@ -6,6 +6,7 @@ mod demo;
 mod diagnosis;
 mod fake;
 mod files;
+mod host_changes;
 mod join_failures;
 mod kubernetes;
 mod output;

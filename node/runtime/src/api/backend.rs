@@ -105,7 +105,7 @@ impl Backend for LiveNode {
             log: self.identity.log.to_string(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             data_dir: self.settings.data_dir.display().to_string(),
-            started: self.started.0.to_string(),
+            started: clock::after_corrections(self.started.0, self.started.1.elapsed()).to_string(),
             uptime_s: self.started.1.elapsed().as_secs(),
             mode: self.mode(),
             mode_code: self.mode_code(),

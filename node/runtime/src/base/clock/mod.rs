@@ -18,6 +18,12 @@ pub fn now() -> Timestamp {
     Timestamp(i64::try_from(since.as_nanos()).unwrap_or(i64::MAX))
 }
 
+/// Moves a reading of the wall clock from `elapsed` ago by the whole seconds by which the clock has been set since.
+pub(crate) fn after_corrections(reading: Timestamp, elapsed: Duration) -> Timestamp {
+    let seconds = (now().millis() - reading.plus(elapsed).millis()) / 1_000;
+    reading.plus_millis(seconds * 1_000)
+}
+
 /// Returns how far ahead a time is; zero if it has passed.
 pub(crate) fn until(time: Timestamp) -> Duration {
     Duration::from_nanos(time.0.saturating_sub(now().0).max(0).unsigned_abs())

@@ -20,8 +20,21 @@ fn found(listen: SocketAddr) -> Vec<String> {
     if !listen.ip().is_unspecified() {
         return vec![listen.to_string()];
     }
-    let outward: Vec<String> = outward(listen.is_ipv6()).into_iter().map(with_port).collect();
-    if outward.is_empty() { vec![with_port(IpAddr::V4(Ipv4Addr::LOCALHOST))] } else { outward }
+    let mut addresses = outward(listen.is_ipv6());
+    if addresses.is_empty() {
+        addresses = of_interfaces(listen.is_ipv6());
+    }
+    if addresses.is_empty() {
+        addresses.push(IpAddr::V4(Ipv4Addr::LOCALHOST));
+    }
+    addresses.into_iter().map(with_port).collect()
+}
+
+/// Returns the addresses of a host that has no default route, as in a closed network.
+fn of_interfaces(v6: bool) -> Vec<IpAddr> {
+    let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
+    let usable = interfaces.iter().filter(|it| it.is_oper_up() && !it.is_loopback() && !it.is_link_local());
+    usable.map(if_addrs::Interface::ip).filter(|ip| v6 || ip.is_ipv4()).collect()
 }
 
 /// Returns the source addresses that this host would use for outbound traffic.

@@ -37,10 +37,13 @@ pub(crate) fn start(opened: &Opened, settings: &Settings, runtime: &Handle) -> R
         bandwidth: settings.peers.bandwidth,
         silence: SILENCE,
     })?;
-    let listen = runtime.block_on(listening(&mut events)).ok_or_else(|| TransportError::Listen {
+    let first = runtime.block_on(listening(&mut events)).ok_or_else(|| TransportError::Listen {
         address: settings.listen,
         why: "timed out waiting for the port to be bound".to_owned(),
     })?;
+    // For 0.0.0.0 the transport names each interface, loopback first, where no other machine could reach this node.
+    let mut listen = settings.listen;
+    listen.set_port(first.port());
     Ok(Network { transport, events, listen, runtime: runtime.clone() })
 }
 
