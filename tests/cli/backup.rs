@@ -112,6 +112,8 @@ fn only_a_sound_backup_is_restored_and_only_into_an_empty_directory() {
     let name = |node: &NodeProcess| node.client().get("/v1/status", &[]).expect("reachable").json()["node"].clone();
     let original = name(&node);
     node.stop();
+    // A newly formatted disk counts as empty.
+    std::fs::create_dir_all(place.path().join("keyed/lost+found")).expect("writable");
     for (dir, more, same) in [("plain", vec![], false), ("keyed", vec!["--key", key.to_str().expect("plain")], true)] {
         let dir = place.path().join(dir);
         let restored = restore(&dir, &more);

@@ -68,6 +68,9 @@ pub(super) fn sync_dir(path: &Path) -> Result<(), BackupError> {
     vigil_os::sync_dir(path).map_err(|error| BackupError::file("sync", path, error))
 }
 
+/// A newly formatted disk has this directory at its top, and only root can read it.
+pub(super) const LOST_AND_FOUND: &str = "lost+found";
+
 /// Returns the sorted relative paths of all entries below a directory, except directories. Does not follow links.
 pub(super) fn below(dir: &Path) -> Result<Vec<String>, BackupError> {
     let mut found = Vec::new();
@@ -78,6 +81,7 @@ pub(super) fn below(dir: &Path) -> Result<Vec<String>, BackupError> {
             let entry = entry.map_err(unreadable)?;
             let name = format!("{prefix}{}", entry.file_name().to_string_lossy());
             match entry.file_type().map_err(unreadable)? {
+                kind if kind.is_dir() && name == LOST_AND_FOUND => {}
                 kind if kind.is_dir() => open.push((entry.path(), format!("{name}/"))),
                 _ => found.push(name),
             }

@@ -85,7 +85,7 @@ pub fn restore(
 
 /// Returns the files left by an interrupted restore. Fails if the directory holds anything else.
 fn leftovers(dir: &Path, manifest: &Manifest, key: Option<&Path>) -> Result<Vec<PathBuf>, BackupError> {
-    if files::names(dir)?.is_empty() {
+    if files::names(dir)?.iter().all(|name| name == files::LOST_AND_FOUND) {
         return Ok(Vec::new());
     }
     if is_unfinished(dir) {
