@@ -339,6 +339,9 @@ impl RetentionWorker {
         let message =
             format!("{now}: {free} bytes of the disk were free, retention.free_disk keeps {required}; {done}");
         tracing::warn!("{message}");
+        if has_freed {
+            *self.tracker.last_early_deletion.lock() = Some((now, message.clone()));
+        }
         *self.tracker.last_cleanup.lock() = message;
         (!has_freed).then_some(Stall::DiskLow)
     }

@@ -88,8 +88,8 @@ impl Subsystem for Retention {
 
     fn status(&self, status: &mut Status) {
         let tracker = &self.tracker;
-        let texts = [&tracker.problem, &tracker.last_cleanup].map(|text| text.lock().clone());
-        status.warnings.extend(texts.into_iter().filter(|text| !text.is_empty()));
+        status.warnings.extend(Some(tracker.problem.lock().clone()).filter(|text| !text.is_empty()));
+        status.warnings.extend(tracker.recent_early_deletion(clock::now()));
         status.warnings.extend(tracker.kept_too_long.lock().clone());
         status.warnings.extend(tracker.rules().ambiguous.iter().map(|age| age.warning()));
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::watch;
 use vigil_backend::Metrics;
-use vigil_model::{Class, ClassSet};
+use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_settings::ColdStorageSettings;
 use vigil_settings::retention_rules::Rules;
 
@@ -36,6 +36,8 @@ pub(crate) struct RetentionTracker {
     pub(crate) downsampling: DownsamplingState,
     /// The last action of the free disk guard, and its time; empty if there was none.
     pub(crate) last_cleanup: Mutex<String>,
+    /// The last of those actions that deleted something.
+    pub(super) last_early_deletion: Mutex<Option<(Timestamp, String)>>,
     /// Number of log truncations because data expired.
     pub(crate) retired: AtomicU64,
     /// Number of log truncations because the disk was nearly full.
@@ -52,6 +54,12 @@ impl RetentionTracker {
     pub(crate) fn longest_age(&self, class: Class) -> Option<Duration> {
         let age = Duration::from_millis(*self.gaps.policy.read().max_age_ms.get(&class)?);
         Some(self.rules().keep.iter().map(|rule| rule.age).fold(age, Duration::max))
+    }
+
+    /// Returns the warning of an early deletion within the last day. A disk that is still low is a problem of its own.
+    pub(super) fn recent_early_deletion(&self, now: Timestamp) -> Option<String> {
+        let (at, warning) = self.last_early_deletion.lock().clone()?;
+        (now.0.saturating_sub(at.0) < Timestamp::DAY).then_some(warning)
     }
 
     /// Returns the current rules.
@@ -93,5 +101,18 @@ impl RetentionTracker {
         metrics.counter("vigil_retention_retired_total", help, self.retired.load(Ordering::Relaxed));
         let help = "Log truncations caused by a nearly full disk.";
         metrics.counter("vigil_retention_made_room_total", help, self.cleanups.load(Ordering::Relaxed));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_warning_of_an_early_deletion_ends_after_a_day() {
+        let tracker = RetentionTracker::default();
+        *tracker.last_early_deletion.lock() = Some((Timestamp(0), "deleted early".to_owned()));
+        assert!(tracker.recent_early_deletion(Timestamp(Timestamp::DAY - 1)).is_some());
+        assert_eq!(tracker.recent_early_deletion(Timestamp(Timestamp::DAY)), None);
     }
 }
