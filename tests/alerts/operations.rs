@@ -117,3 +117,19 @@ fn status_shows_what_rules_hold_in_memory() {
     let used = &get(site, "/v1/status")["resources"];
     assert!(used["window_bytes"].as_u64() > Some(0) && used["window_bytes_limit"] == 256 << 20, "{used}");
 }
+
+#[test]
+fn a_member_that_is_offline_for_days_is_one_incident() {
+    let clock = vigil_tests::TestClock::start();
+    let mut cluster = vigil_tests::Cluster::with_clock(&clock, &[("a", ""), ("b", "")]);
+    cluster.sites[1].stop();
+    let site = &cluster.sites[0];
+    let incidents = |site: &Site| get(site, "/v1/incidents?rule=vigil.member.offline")["incidents"].take();
+    site.hurry("it is reported", |site| !incidents(site)[0].is_null());
+    for _ in 0..2 {
+        let before = incidents(site)[0]["to"].take();
+        clock.advance(std::time::Duration::from_secs(13 * 3_600));
+        site.hurry("it is reported again", |site| incidents(site)[0]["to"] != before);
+    }
+    assert_eq!(incidents(site).as_array().map(Vec::len), Some(1));
+}

@@ -28,6 +28,7 @@
 
 mod case;
 mod decided;
+mod member_problem;
 mod names;
 mod sent;
 mod shares;
@@ -42,8 +43,9 @@ use vigil_model::{Class, Epoch, EventId, IncidentId, LogId, NodeId, NoticeId, Ti
 
 use crate::limits::{ACTIONS_MAX, INCIDENT_DAYS_MAX, INCIDENTS_MAX};
 
-pub use case::{Case, Ending, Labelling, MemberProblem, OWN_LABELS, REFUSED_RULE};
+pub use case::{Case, Ending, Labelling, OWN_LABELS, REFUSED_RULE};
 pub use decided::{Acknowledged, Resolved};
+pub use member_problem::MemberProblem;
 pub use sites::SiteIncidents;
 pub use view::{Incident, IncidentTimeouts, State, TimelineEntry};
 
@@ -115,6 +117,11 @@ impl Incidents {
             let (_, oldest) = *self.oldest.first().expect("each case has its place by age");
             self.drop_case(&oldest);
         }
+    }
+
+    /// Whether a case belongs to a known incident, by its id or by an alias.
+    pub fn has_incident_of(&self, case: &Case) -> bool {
+        self.knows(&case.episode.id) || case.episode.aliases.iter().any(|alias| self.knows(alias))
     }
 
     /// Whether there is a case with this id.

@@ -215,7 +215,7 @@ impl Incidents {
         let names = names_of(cases);
         let first = cases.iter().min_by_key(|case| {
             let episode = &case.episode;
-            (episode.withdrawn, case.late, episode.from, episode.id)
+            (is_withdrawn(case, cases), case.late, episode.from, episode.id)
         });
         let case = continued(first.expect("a name without a case is no incident"), cases);
         let to = case.episode.due;
@@ -229,7 +229,7 @@ impl Incidents {
         let referred = decided.referred.clone();
         let taken_by = decided.taken_by.clone();
         let Decided { woke, restarted, .. } = decided;
-        let mut state = if case.episode.withdrawn {
+        let mut state = if is_withdrawn(&case, cases) {
             State::Withdrawn
         } else {
             let is_quiet = case.ending != Ending::WhenReported && now >= fresh.plus_millis(terms.resolve_after);
@@ -259,6 +259,17 @@ impl Incidents {
             restarted,
         }
     }
+}
+
+/// Late events can refute a shortfall piece by piece. Its rest then gets a new id, and is withdrawn only under that.
+fn is_withdrawn(case: &Case, cases: &[&Arc<Case>]) -> bool {
+    let episode = &case.episode;
+    let may_lack_events = case.alert.is_none() && (episode.count == 0 || !episode.unheard.is_empty());
+    let is_withdrawn_rest = |other: &&Arc<Case>| {
+        let rest = &other.episode;
+        rest.withdrawn && rest.from > episode.from && rest.due >= episode.due && rest.aliases.contains(&episode.id)
+    };
+    episode.withdrawn || (may_lack_events && cases.iter().any(is_withdrawn_rest))
 }
 
 /// Extends a case to the last evidence of the cases that continue it. If late counts show that a rule did not hold in

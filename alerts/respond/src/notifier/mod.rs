@@ -17,6 +17,7 @@ mod explanations;
 mod follow_up;
 mod handovers;
 mod label_waits;
+mod lost_uplink;
 mod messages;
 mod mutes;
 mod next_stage;
@@ -112,6 +113,7 @@ pub struct Notifier {
     inventory: Arc<Inventory>,
     incidents: Incidents,
     roster: Option<Roster>,
+    is_catching_up: bool,
     cover: Cover,
     deliveries: BTreeMap<TopicId, DeliveryState>,
     /// The topics of the notifications in flight as of the last evaluation, which is where flights begin.
@@ -123,6 +125,7 @@ pub struct Notifier {
     /// The incidents that an evaluation surveys, so that its cost does not grow with history. See [`Survey::unsettled`].
     unsettled: BTreeSet<IncidentId>,
     label_waits: LabelWaits,
+    uplink: lost_uplink::Uplink,
     unexplained: explanations::Unexplained,
     steps: Steps,
     steps_due_since: escalate::DueSince,
@@ -149,6 +152,7 @@ impl Notifier {
             inventory: Arc::default(),
             incidents: Incidents::default(),
             roster: None,
+            is_catching_up: false,
             cover: Cover::new(),
             deliveries: BTreeMap::new(),
             in_flight: BTreeMap::new(),
@@ -157,6 +161,7 @@ impl Notifier {
             steady: BTreeSet::new(),
             unsettled: BTreeSet::new(),
             label_waits: LabelWaits::default(),
+            uplink: lost_uplink::Uplink::default(),
             unexplained: explanations::Unexplained::default(),
             steps: Steps::default(),
             steps_due_since: BTreeMap::new(),
@@ -205,6 +210,13 @@ impl Notifier {
         }
     }
 
+    /// While this is set, the node knows too little to send a notification or take a step of an escalation.
+    pub fn set_catching_up(&mut self, is_catching_up: bool, now: Timestamp) {
+        if std::mem::replace(&mut self.is_catching_up, is_catching_up) != is_catching_up {
+            self.schedule_evaluation(now);
+        }
+    }
+
     /// Says how far detection has got, for a shell in which actions can overtake the cases that they are about.
     pub fn set_detected_until(&mut self, time: Timestamp) {
         self.incidents.detected_until = Some(time);
@@ -226,9 +238,17 @@ impl Notifier {
                 self.queue_explanation(&case, now);
                 self.incidents.see(case);
             }
-            Input::Report(case) => self.incidents.report(case),
+            Input::Report(case) => {
+                self.note_relayed_report(&case, now);
+                self.incidents.report(case);
+            }
             Input::Action(recorded) => self.apply_action(recorded, now),
-            Input::Roster(roster) => self.roster = Some(roster),
+            Input::Roster(roster) => {
+                if let Some(old) = &self.roster {
+                    self.uplink.note_roster(old, &roster, now);
+                }
+                self.roster = Some(roster);
+            }
             Input::Wake => {}
         }
         if is_relevant {
@@ -257,6 +277,7 @@ impl Notifier {
     fn follow_clock(&mut self, now: Timestamp) {
         if now < self.last_evaluation {
             self.pacer.reset();
+            self.uplink = lost_uplink::Uplink::default();
             self.unsettle_all();
             self.steps.clock_went_back(now);
             self.last_evaluation = now;
@@ -496,14 +517,15 @@ impl Notifier {
             delivery.due_since = None;
             return None;
         };
-        if self.is_covered(topic, &notification) {
+        if self.is_catching_up || self.is_covered(topic, &notification) {
             delivery.due_since = None;
             return None;
         }
 
         // Is it due?
         let not_before = self.after_head_start(&notification, survey, pending_since);
-        let not_before = not_before.plus_millis(self.cut_off_wait(&notification));
+        let not_before =
+            not_before.plus_millis(self.cut_off_wait(&notification)).max(self.doubted_until(&notification));
         if now < not_before {
             delivery.due_since = None;
             return Some(not_before);
@@ -551,7 +573,8 @@ impl Notifier {
         if self.is_cut_off() { wait } else { 0 }
     }
 
-    fn is_cut_off(&self) -> bool {
+    /// Whether this node reaches less than half of the members.
+    pub fn is_cut_off(&self) -> bool {
         self.roster.as_ref().is_some_and(|roster| roster.is_cut_off(&self.me))
     }
 }

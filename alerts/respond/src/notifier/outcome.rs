@@ -101,6 +101,7 @@ impl Notifier {
         let flight = delivery.flight.take().expect("the delivery was found by its flight");
         match outcome {
             Outcome::Delivered(handle) => {
+                self.uplink.note_contact(now);
                 let handle = if flight.follow_up.is_none() { bounded(handle) } else { String::new() };
                 self.append(flight.success(), &handle, now, effects);
                 // Until the record is in the log, the state still says that the notification is due.
@@ -194,6 +195,9 @@ impl Notifier {
         failure.down = flight.follow_up.is_none() && self.obstacles.shows_outage(&failure, now);
         let goes_down = failure.down && !self.obstacles.is_down(failure.topic, via, now);
         self.obstacles.note_failure(&failure, self.me, now);
+        if self.is_cut_off() {
+            self.uplink.note_failure_while_cut_off(now);
+        }
 
         // The next member may have a better network path, but a `Retry-After` applies to all members.
         let may_hand_over = retry_after.is_none();

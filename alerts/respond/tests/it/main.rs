@@ -3,6 +3,7 @@
 mod actions;
 mod assets;
 mod broken_receivers;
+mod cut_off_site;
 mod delivery;
 mod escalation;
 mod escalation_faults;

@@ -29,12 +29,14 @@ pub(crate) struct Problem {
     detail: String,
     fix: String,
     failed: bool,
+    /// Whether it is worth an incident, and not only a warning.
+    pub(crate) is_urgent: bool,
 }
 
 impl Problem {
     /// Something will stop working unless an operator acts.
     pub(crate) fn warning(detail: impl Into<String>, fix: impl Into<String>) -> Problem {
-        Problem { detail: detail.into(), fix: fix.into(), failed: false }
+        Problem { detail: detail.into(), fix: fix.into(), failed: false, is_urgent: true }
     }
 
     /// Something has stopped working, so `vigil doctor` fails.
@@ -70,6 +72,13 @@ impl Health {
         self.0.lock().keys().copied().collect()
     }
 
+    /// Returns the kinds that have a problem which is worth an incident.
+    pub(crate) fn urgent_kinds(&self) -> Vec<MemberProblem> {
+        let known = self.0.lock();
+        let urgent = known.iter().filter(|(_, problems)| problems.iter().any(|problem| problem.is_urgent));
+        urgent.map(|(kind, _)| *kind).collect()
+    }
+
     /// Describes the first problem of a kind.
     pub(crate) fn detail(&self, kind: MemberProblem) -> Option<String> {
         Some(self.0.lock().get(&kind)?.first()?.detail.clone())
@@ -79,7 +88,7 @@ impl Health {
     pub(crate) fn status(&self) -> Vec<ProblemStatus> {
         let mut rows = Vec::new();
         for (kind, problems) in &*self.0.lock() {
-            for Problem { detail, fix, failed } in problems.iter().cloned() {
+            for Problem { detail, fix, failed, .. } in problems.iter().cloned() {
                 rows.push(ProblemStatus { rule: kind.rule().to_owned(), detail, fix, failed });
             }
         }

@@ -18,6 +18,7 @@ const GONE_MS: i64 = 10_000;
 const ACTION: &str = "member.trouble";
 const RULE: &str = "trouble.rule";
 const MEMBER: &str = "trouble.node";
+const SINCE: &str = "trouble.since";
 
 /// Current and recently ended problems of members.
 #[derive(Default)]
@@ -118,6 +119,15 @@ pub(super) fn write(node: &NodeId, name: &str, problem: MemberProblem, fields: &
 /// Adds what exactly is wrong to the fields of a finding.
 pub(super) fn write_detail(detail: &str, fields: &mut RecordBuilder) {
     fields.push("trouble.detail", Value::Str(detail));
+}
+
+/// Adds when the open incident began that a finding continues.
+pub(super) fn write_since(since: Timestamp, fields: &mut RecordBuilder) {
+    fields.push(SINCE, Value::Str(&since.to_string()));
+}
+
+pub(super) fn read_since(record: &Record<'_>) -> Option<Timestamp> {
+    record.get(SINCE)?.as_str()?.parse().ok()
 }
 
 /// Returns the member and problem that such a finding from any node refers to; `None` for other records.

@@ -10,10 +10,12 @@ pub(crate) mod delivery;
 mod drills;
 mod escalation;
 pub(crate) mod explanations;
+mod first_sync;
 mod for_workflows;
 mod handovers;
 mod history;
 mod incident_service;
+mod known_absences;
 mod long_silences;
 mod member_problems;
 mod messenger;
@@ -44,7 +46,9 @@ use vigil_model::{Class, LogId, Timestamp};
 use vigil_respond::limits::{INCIDENT_DAYS_MAX, INCIDENTS_MAX};
 use vigil_respond::{Action, ActionKind, Case, Effect, Handovers, Input, Notice, Notifier};
 
+use self::first_sync::FirstSync;
 pub(crate) use self::incident_service::IncidentService;
+use self::known_absences::KnownAbsences;
 use self::long_silences::LongSilences;
 use self::member_problems::MemberProblems;
 pub(crate) use self::queue::{Call, CallQueue};
@@ -93,6 +97,9 @@ pub(crate) struct Responder {
     site_watermarks: PeerWatermarks,
     roster_due: Instant,
     member_problems: MemberProblems,
+    known_absences: KnownAbsences,
+    first_sync: FirstSync,
+    cut_off_since: Option<Timestamp>,
     long_silences: LongSilences,
     withheld: WithheldLog,
     /// Logs of clones of this node that it has already reported.
@@ -129,6 +136,9 @@ impl Responder {
             site_watermarks: PeerWatermarks::new(),
             roster_due: Instant::now(),
             member_problems: MemberProblems::default(),
+            known_absences: KnownAbsences::after_start(now),
+            cut_off_since: None,
+            first_sync: FirstSync::new(std::time::Instant::now()),
             long_silences: LongSilences::new(&context.data_dir),
             withheld: WithheldLog::default(),
             reported_clones: BTreeSet::new(),
@@ -181,9 +191,9 @@ impl Responder {
         self.outbox.advance();
         self.catch_up();
         let now = clock::now();
+        self.follow_first_sync(now);
         if Instant::now() >= self.roster_due {
-            let mut roster = roster::build(&self.context.rows, now, &mut self.watermarks);
-            roster.in_step &= !self.context.state.alerting.is_behind() && !self.context.state.assets.is_behind();
+            let roster = self.current_roster(now);
             let period = if roster.in_step && roster.members.len() == 1 { ROSTER_EVERY_ALONE } else { ROSTER_EVERY };
             // Together with the workers that poll.
             self.roster_due = Instant::now() + clock::until_next_multiple(period);
@@ -191,6 +201,7 @@ impl Responder {
             self.send_handover_notices(&roster, now);
             self.ask_for_receipts(now);
             self.inform_notifier(Input::Roster(roster));
+            self.follow_uplink(now);
             self.note_overflow(now);
             self.report_member_problems(now);
             self.report_clone(now);
@@ -202,6 +213,20 @@ impl Responder {
         self.withheld.log_changes(&self.notifier);
         self.broadcast_changes(now);
         self.outbox.advance();
+    }
+
+    fn current_roster(&mut self, now: Timestamp) -> vigil_turns::Roster {
+        let mut roster = roster::build(&self.context.rows, now, &mut self.watermarks);
+        roster.in_step &= !self.context.state.alerting.is_behind() && !self.context.state.assets.is_behind();
+        roster
+    }
+
+    fn follow_uplink(&mut self, now: Timestamp) {
+        if self.notifier.is_cut_off() {
+            self.cut_off_since.get_or_insert(now);
+        } else if let Some(since) = self.cut_off_since.take() {
+            self.context.state.courier.forget_failures_since(since);
+        }
     }
 
     /// Applies all that may forbid or change a notification. It comes before every input that may cause one.
@@ -253,8 +278,8 @@ impl Responder {
             IncidentRecord::Fork { log, at, id } => {
                 Input::Report(Case::of_fork(&log, &members.name(&log.node), at, id))
             }
-            IncidentRecord::MemberProblem { node, problem, at, id } => {
-                Input::Report(Case::of_trouble(problem, &node, &members.name(&node), at, id))
+            IncidentRecord::MemberProblem { node, problem, since, at, id } => {
+                Input::Report(Case::of_trouble(problem, &node, &members.name(&node), at, id).lasting_since(since))
             }
         };
         self.inform_notifier(input);
@@ -269,10 +294,18 @@ impl Responder {
             self.change_rules(detected.rules);
         }
         for case in detected.cases {
-            let case = self.with_current_labels(case);
-            self.inform_notifier(Input::Case(case));
+            if self.notifier.memory().has_incident_of(&case) {
+                self.take_case(case);
+            } else if let Some(case) = self.known_absences.admit(case) {
+                self.take_case(case);
+            }
         }
         self.notifier.set_detected_until(detected.until);
+    }
+
+    fn take_case(&mut self, case: Case) {
+        let case = self.with_current_labels(case);
+        self.inform_notifier(Input::Case(case));
     }
 
     /// Takes over the rules, and ends the incidents of those that are no longer enabled.

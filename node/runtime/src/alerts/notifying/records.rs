@@ -21,7 +21,7 @@ pub(super) enum IncidentRecord {
     /// A log is forked.
     Fork { log: LogId, at: Timestamp, id: EventId },
     /// A member has a problem.
-    MemberProblem { node: NodeId, problem: MemberProblem, at: Timestamp, id: EventId },
+    MemberProblem { node: NodeId, problem: MemberProblem, since: Timestamp, at: Timestamp, id: EventId },
 }
 
 /// Like [`read`], but also returns `None` if the author may not say it.
@@ -59,7 +59,8 @@ pub(super) fn read(id: EventId, record: &Record<'_>) -> Option<IncidentRecord> {
         return Some(IncidentRecord::Fork { log, at, id });
     }
     if let Some((node, problem)) = member_problems::read(record) {
-        return Some(IncidentRecord::MemberProblem { node, problem, at, id });
+        let since = member_problems::read_since(record).unwrap_or(at);
+        return Some(IncidentRecord::MemberProblem { node, problem, since, at, id });
     }
     if let Some(report) = AlertReport::read(record, id.log.node) {
         return Some(IncidentRecord::Alert(report));
@@ -84,7 +85,7 @@ mod tests {
         let at = Timestamp(0);
         let id =
             EventId { log: LogId { node: shop, epoch: Epoch([0; 16]) }, seq: 0, class: Class::Findings, offset: 0 };
-        let problem = |node, problem| IncidentRecord::MemberProblem { node, problem, at, id };
+        let problem = |node, problem| IncidentRecord::MemberProblem { node, problem, since: at, at, id };
         let ended = |source, origin: &str| {
             let key = AlertKey::new(source, origin, "Down", GroupKey::default());
             IncidentRecord::Alert(AlertReport { key, since: at, at, state: ReportedState::Resolved { ended: at } })

@@ -1,25 +1,36 @@
 //! Writes this node's reports about itself and other members, which open incidents without a rule.
 
-use vigil_model::{GroupKey, IncidentId, NodeId, Timestamp};
-use vigil_respond::{ActionKind, Case, Decision, MemberProblem};
+use vigil_model::{IncidentId, NodeId, Timestamp};
+use vigil_respond::{ActionKind, Case, Decision, MemberProblem, State};
 
 use super::{Responder, member_problems};
 
 impl Responder {
     /// Reports persistent problems of members, unless another node already has.
     pub(super) fn report_member_problems(&mut self, now: Timestamp) {
+        let open = self.open_member_problems(now);
+        self.follow_absences(&open, now);
         let context = &self.context;
         let mut found = context.rows.member_problems();
         let members = context.members.snapshot();
-        let open = self.open_member_problems(now);
-        let of: Vec<_> = open.iter().map(|(_, problem)| *problem).collect();
+        let mut of: Vec<_> = open.iter().map(|(_, problem)| *problem).collect();
+        // A problem has a case for each day that it lasts.
+        of.sort_unstable();
+        of.dedup();
         let me = context.log.node;
         if members.is_restricted(&me) {
             // When the full members are down, each shop would otherwise notify of every other.
             found.retain(|(node, _)| *node == me || members.is_full(node));
         }
         let health = &context.shared.health;
-        found.extend(health.kinds().into_iter().map(|kind| (me, kind)));
+        let mut urgent = health.urgent_kinds();
+        if found.contains(&(me, MemberProblem::Full)) || of.contains(&(me, MemberProblem::Full)) {
+            // That retention cannot free enough is part of being full.
+            urgent.retain(|kind| *kind != MemberProblem::RetentionStalled);
+        }
+        let is_news = |kind: &MemberProblem| urgent.contains(kind) && !self.known_absences.explain(*kind);
+        let own = health.kinds().into_iter().filter(|kind| is_news(kind) || of.contains(&(me, *kind)));
+        found.extend(own.map(|kind| (me, kind)));
         // A member with a full disk is also behind: one incident is enough.
         found
             .retain(|(node, problem)| *problem != MemberProblem::Behind || !of.contains(&(*node, MemberProblem::Full)));
@@ -29,16 +40,19 @@ impl Responder {
         let index = members.full_members().position(|node| *node == context.log.node).unwrap_or_default();
         let cases = self.notifier.memory();
         let is_reported = |node: &NodeId, problem: MemberProblem, since: Timestamp| {
-            let group = GroupKey::of([node.to_string().as_str()]);
-            let same = |case: &Case| case.episode.rule == problem.rule() && case.episode.group == group;
-            cases.cases().any(|case| same(case) && case.episode.to >= since)
+            cases.cases().any(|case| case.reports(problem, node) && case.episode.to >= since)
         };
         // An incident without new evidence resolves itself, and a lasting problem must always have an open one.
         self.member_problems.renew_older_than(now.plus_millis(-self.notifier.settings().resolve_after / 2), now);
         for (node, problem) in self.member_problems.due_reports(&found, index, now, is_reported) {
             let name = context.members.name(&node);
+            let continued = open.iter().filter(|(_, about)| *about == (node, problem));
+            let since = continued.filter_map(|(id, _)| cases.case(id)).map(|case| case.episode.from).min();
             self.outbox.push(now, |fields| {
                 member_problems::write(&node, &name, problem, fields);
+                if let Some(since) = since {
+                    member_problems::write_since(since, fields);
+                }
                 if let Some(detail) = health.detail(problem) {
                     member_problems::write_detail(&detail, fields);
                 }
@@ -50,6 +64,27 @@ impl Responder {
             let kind = ActionKind::Incident(*id, Decision::Resolve);
             let action = self.notifier.act("", "this node no longer observes the problem", kind, now);
             self.append(&action);
+        }
+    }
+
+    /// Notes the members whose absence is known, and opens the incidents that have waited for one in vain.
+    fn follow_absences(&mut self, open: &[(IncidentId, (NodeId, MemberProblem))], now: Timestamp) {
+        let members = self.context.members.snapshot();
+        let me = self.context.log.node;
+        let unreachable = members.full_members().filter(|node| **node != me && !self.context.rows.is_reachable(node));
+        // Of two equal sides, neither may count on the other to report.
+        let is_cut_off = self.notifier.is_cut_off() && 2 * unreachable.count() > members.full_members().count();
+        let is_acknowledged = |id: &IncidentId| {
+            let incident = self.notifier.incident(id, now);
+            incident.is_some_and(|(incident, _)| matches!(incident.state, State::Acknowledged(_)))
+        };
+        let offline = open.iter().filter(|(_, (node, problem))| *problem == MemberProblem::Offline && *node != me);
+        let known = offline.filter(|(id, _)| is_cut_off || is_acknowledged(id));
+        let absent: Vec<NodeId> = known.map(|(_, (node, _))| *node).collect();
+        for case in self.known_absences.update(&absent, is_cut_off, now) {
+            if self.rule(&case.episode.rule).is_some() {
+                self.take_case(case);
+            }
         }
     }
 
@@ -69,7 +104,7 @@ impl Responder {
         let members = self.context.members.snapshot();
         let about = |case: &Case| {
             let problem = MemberProblem::of_rule(&case.episode.rule)?;
-            let is_meant = |node: &&NodeId| GroupKey::of([node.to_string().as_str()]) == case.episode.group;
+            let is_meant = |node: &&NodeId| case.reports(problem, node);
             Some((case.episode.id, (*members.members().keys().find(is_meant)?, problem)))
         };
         let is_open =

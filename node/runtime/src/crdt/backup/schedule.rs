@@ -72,6 +72,8 @@ struct Schedule {
     saved: Saved,
     failing: Option<Failing>,
     failures: u64,
+    /// When the latest attempt of this process began.
+    attempted: Option<Timestamp>,
 }
 
 impl Schedule {
@@ -84,7 +86,7 @@ impl Schedule {
             first_requested_ms: None,
         };
         let saved = saved.filter(|saved| saved.to == settings.to).unwrap_or(fresh);
-        Schedule { settings, saved, failing: None, failures: 0 }
+        Schedule { settings, saved, failing: None, failures: 0, attempted: None }
     }
 
     /// Returns when the next backup should begin, whatever has failed.
@@ -135,9 +137,14 @@ impl Schedule {
             return Some(Problem::failure(format!("the scheduled backup to {to} failed: {why}"), fix));
         }
         let late = Duration::from_millis(now.millis().saturating_sub(self.planned(now).millis()).max(0) as u64);
-        if late > LATE_MIN.max(self.settings.every / 2) {
+        let late_max = LATE_MIN.max(self.settings.every / 2);
+        if late > late_max {
             let detail = format!("the scheduled backup to {to} is overdue by {}", span_round(late));
-            return Some(Problem::failure(detail, format!("see whether {to} is slow or hangs, or raise backup.every")));
+            let fix = format!("see whether {to} is slow or hangs, or raise backup.every");
+            let mut problem = Problem::failure(detail, fix);
+            // A node that was switched off is making up for it, and gets the usual time for that.
+            problem.is_urgent = self.attempted.is_none_or(|began| now > after(began, late_max));
+            return Some(problem);
         }
         let last = self.saved.last.as_ref()?;
         // Whoever has always had one disk sees the remark in the status, but gets no incident.
@@ -217,6 +224,8 @@ impl Scheduler {
     }
 
     async fn attempt(&mut self, began: Timestamp) {
+        self.schedule.attempted = Some(began);
+        self.publish();
         let BackupSettings { to, keep, .. } = &self.schedule.settings;
         let request = BackupRequest { path: to.display().to_string(), with_identity: false, keep: Some(*keep) };
         let outcome = self.while_publishing(self.service.backup(request)).await;
@@ -360,5 +369,15 @@ mod tests {
         };
         assert_eq!((0..9).map(pause_s).collect::<Vec<_>>(), [10, 20, 40, 80, 160, 320, 640, 900, 900]);
         assert!(schedule.problem(at(60)).is_some());
+    }
+
+    #[test]
+    fn a_backup_that_makes_up_for_downtime_is_no_incident_unless_it_hangs() {
+        let every = Duration::from_secs(86_400);
+        let day = |number: u32| after(Timestamp(0), number * every);
+        let mut schedule = Schedule::new(BackupSettings { to: "/mnt".into(), every, keep: 1 }, None, day(0));
+        schedule.attempted = Some(day(3));
+        let urgency = [3, 4].map(|number| schedule.problem(day(number)).map(|problem| problem.is_urgent));
+        assert_eq!(urgency, [Some(false), Some(true)]);
     }
 }

@@ -59,6 +59,14 @@ pub(super) struct AuthorCopies {
     pub(super) class: Class,
     pub(super) author: NodeId,
     pub(super) status: AuthorPlacement,
+    /// Whether its shortfall is that a holder's retention is shorter than the author's.
+    pub(super) only_ages_differ: bool,
+}
+
+/// Why a rule cannot be met, with the explanation.
+enum Unmet {
+    Holders(String),
+    Ages(String),
 }
 
 /// Which bodies of a class a holder should have.
@@ -102,6 +110,8 @@ impl Reporter<'_> {
         let describe = |(class, rule, author, holders): (Class, PlacementRule, NodeId, Vec<HolderState>)| {
             let has_heard_all = has_heard_full_members && (!control.active(&author) || self.is_reachable(&author));
             let losses = control.accepted_losses().filter(|(log, of, _)| log.node == author && *of == class);
+            let shortfall = self.shortfall(&control, class, rule, &author, &holders);
+            let only_ages_differ = matches!(shortfall, Some(Unmet::Ages(_)));
             let status = AuthorPlacement {
                 name: self.members.name(&author),
                 removed: !control.active(&author),
@@ -109,10 +119,10 @@ impl Reporter<'_> {
                     .iter()
                     .map(|holder| self.holder_status(&control, holder, class, has_heard_all))
                     .collect(),
-                shortfall: self.shortfall(&control, class, rule, &author, &holders),
+                shortfall: shortfall.map(|(Unmet::Holders(why) | Unmet::Ages(why))| why),
                 loss_accepted_at: losses.map(|(.., loss)| loss.at).max().map(|at| at.to_string()),
             };
-            AuthorCopies { class, author, status }
+            AuthorCopies { class, author, status, only_ages_differ }
         };
         holders.into_iter().map(describe).collect()
     }
@@ -176,23 +186,24 @@ impl Reporter<'_> {
         rule: PlacementRule,
         author: &NodeId,
         holders: &[HolderState],
-    ) -> Option<String> {
+    ) -> Option<Unmet> {
         let copies = usize::from(rule.copies);
         let heard = holders.iter().filter(|holder| !holder.is_silent);
         let policies: Vec<(&NodeId, &StoragePolicy)> =
             heard.filter_map(|holder| Some((&holder.node, control.storage_policy(&holder.node)?))).collect();
         if policies.len() < copies {
-            return Some(format!("only {} of {copies} members can keep them", policies.len()));
+            return Some(Unmet::Holders(format!("only {} of {copies} members can keep them", policies.len())));
         }
         let named: Vec<&String> = policies.iter().map(|(_, it)| &it.site).filter(|site| !site.is_empty()).collect();
         let sites = copies - named.len() + named.iter().collect::<BTreeSet<_>>().len();
         if rule.across_sites && sites < copies {
-            return Some(format!("only {sites} of {copies} sites can keep them"));
+            return Some(Unmet::Holders(format!("only {sites} of {copies} sites can keep them")));
         }
         let age = |policy: &StoragePolicy| policy.max_age_ms.get(&class).copied().unwrap_or(u64::MAX);
         let (_, own) = policies.iter().find(|(holder, _)| *holder == author)?;
         let (hasty, _) = policies.iter().find(|(_, policy)| age(policy) < age(own))?;
-        Some(format!("the retention of {} deletes them sooner than that of their author", self.members.name(hasty)))
+        let hasty = self.members.name(hasty);
+        Some(Unmet::Ages(format!("the retention of {hasty} deletes them sooner than that of their author")))
     }
 
     pub(super) fn status(&self, copies: &[AuthorCopies]) -> PlacementStatus {

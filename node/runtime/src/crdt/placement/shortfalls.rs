@@ -12,6 +12,10 @@ use crate::base::health::Problem;
 
 /// How long copying may make no progress. Restarts and the declarations after a change take less.
 const STALLED_AFTER: Duration = Duration::from_secs(15);
+/// How long it may do so before a person is needed. A member that catches up fetches one log after another.
+const URGENT_AFTER: Duration = Duration::from_secs(5 * 60);
+/// How long the ages of retention may differ. New rules, as those of a new member, take effect only after an hour.
+const AGES_AGREE_WITHIN: Duration = Duration::from_secs(2 * 60 * 60);
 /// Problems that are reported one by one; `vigil placement` lists all.
 const PROBLEMS_MAX: usize = 8;
 
@@ -23,7 +27,18 @@ struct Shortfall {
     /// Changes whenever copying gets past the oldest event that was lacking.
     why: String,
     since: Instant,
+    remedy: Remedy,
     is_reported: bool,
+}
+
+/// What will restore the copies.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Remedy {
+    Person,
+    Copying,
+    EndOfGrace,
+    /// The holder is offline, which is an incident of its own. It returns, or another member stands in.
+    ReturnOrStandIn,
 }
 
 impl Shortfalls {
@@ -31,18 +46,28 @@ impl Shortfalls {
     pub(super) fn update(&mut self, copies: &[AuthorCopies], now: Instant) -> Vec<Problem> {
         let before = std::mem::take(&mut self.0);
         let mut problems = Vec::new();
-        for AuthorCopies { class, author, status } in copies {
-            let Some((why, fix)) = explain(status) else { continue };
+        for AuthorCopies { class, author, status, only_ages_differ } in copies {
+            let Some((why, fix, remedy)) = explain(status) else { continue };
+            let remedy = if *only_ages_differ { Remedy::EndOfGrace } else { remedy };
             let known = before.get(&(*class, *author));
-            let since = known.filter(|known| known.why == why).map_or(now, |known| known.since);
+            let unchanged = known.filter(|known| known.why == why && known.remedy == remedy);
+            let since = unchanged.map_or(now, |known| known.since);
             // Once reported, it stays a problem until the copies are whole.
             let is_reported = known.is_some_and(|known| known.is_reported) || now >= since + STALLED_AFTER;
             if is_reported {
-                problems
-                    .push(Problem::warning(format!("the {class} of {} have too few copies: {why}", status.name), fix));
+                let detail = format!("the {class} of {} have too few copies: {why}", status.name);
+                let mut problem = Problem::warning(detail, fix);
+                problem.is_urgent = match remedy {
+                    Remedy::Person => now >= since + STALLED_AFTER,
+                    Remedy::Copying => now >= since + URGENT_AFTER,
+                    Remedy::EndOfGrace => now >= since + AGES_AGREE_WITHIN,
+                    Remedy::ReturnOrStandIn => false,
+                };
+                problems.push(problem);
             }
-            self.0.insert((*class, *author), Shortfall { why, since, is_reported });
+            self.0.insert((*class, *author), Shortfall { why, since, remedy, is_reported });
         }
+        problems.sort_by_key(|problem| !problem.is_urgent);
         problems.truncate(PROBLEMS_MAX);
         problems
     }
@@ -54,14 +79,19 @@ impl Shortfalls {
 }
 
 /// Returns why there are too few copies, and what to do.
-fn explain(author: &AuthorPlacement) -> Option<(String, &'static str)> {
+fn explain(author: &AuthorPlacement) -> Option<(String, &'static str, Remedy)> {
     if let Some(why) = &author.shortfall {
-        return Some((why.clone(), "add a member, or change the settings or the rule that `vigil placement` shows"));
+        let fix = "add a member, or change the settings or the rule that `vigil placement` shows";
+        return Some((why.clone(), fix, Remedy::Person));
     }
     let mut counted = author.holders.iter().filter(|holder| holder.state != CopyState::Silent);
     if let Some(holder) = author.holders.iter().find(|holder| holder.state == CopyState::Lost) {
         let why = format!("{} is missing events, and no copy is left", holder.name);
-        return Some((why, "bring them back with `vigil import`, or run `vigil placement accept-loss`"));
+        return Some((
+            why,
+            "bring them back with `vigil import`, or run `vigil placement accept-loss`",
+            Remedy::Person,
+        ));
     }
     let (holder, since) = counted.find_map(|holder| Some((holder, holder.lacks_since.as_ref()?)))?;
     let fix = match holder.state {
@@ -70,7 +100,8 @@ fn explain(author: &AuthorPlacement) -> Option<(String, &'static str)> {
         }
         _ => "run `vigil doctor` on that member; it says whether its disk is full",
     };
-    Some((format!("{} is missing events from {since} on", holder.name), fix))
+    let remedy = if holder.state == CopyState::Offline { Remedy::ReturnOrStandIn } else { Remedy::Copying };
+    Some((format!("{} is missing events from {since} on", holder.name), fix, remedy))
 }
 
 #[cfg(test)]
@@ -83,7 +114,7 @@ mod tests {
         let holder =
             HolderStatus { name: "b".to_owned(), state: CopyState::Copying, lacks_since: since.map(Into::into) };
         let status = AuthorPlacement { holders: vec![holder], ..AuthorPlacement::default() };
-        [AuthorCopies { class: Class::Logs, author: NodeId([1; 32]), status }]
+        [AuthorCopies { class: Class::Logs, author: NodeId([1; 32]), status, only_ages_differ: false }]
     }
 
     #[test]
@@ -93,5 +124,32 @@ mod tests {
         let mut problems = |step: u32, since| shortfalls.update(&lacking(since), start + step * STALLED_AFTER).len();
         assert_eq!([problems(0, Some("1")), problems(1, Some("2")), problems(2, Some("3"))], [0, 0, 0]);
         assert_eq!([problems(3, Some("3")), problems(4, Some("4")), problems(5, None)], [1, 1, 0]);
+    }
+
+    #[test]
+    fn a_holder_that_is_offline_or_has_just_returned_needs_nobody() {
+        let start = Instant::now();
+        let mut shortfalls = Shortfalls::default();
+        let mut urgency = |step: u32, state| {
+            let mut copies = lacking(Some("1"));
+            copies[0].status.holders[0].state = state;
+            shortfalls.update(&copies, start + step * URGENT_AFTER).first().map(|problem| problem.is_urgent)
+        };
+        assert_eq!([urgency(0, CopyState::Offline), urgency(1, CopyState::Offline)], [None, Some(false)]);
+        assert_eq!([urgency(2, CopyState::Copying), urgency(3, CopyState::Copying)], [Some(false), Some(true)]);
+    }
+
+    #[test]
+    fn the_retention_of_a_new_member_may_differ_during_its_grace() {
+        let start = Instant::now();
+        let mut copies = lacking(None);
+        copies[0].status.shortfall = Some("the ages differ".to_owned());
+        copies[0].only_ages_differ = true;
+        let mut shortfalls = Shortfalls::default();
+        let urgency = [0, 1, 3].map(|hours| {
+            let problems = shortfalls.update(&copies, start + Duration::from_secs(hours * 3_600));
+            problems.iter().any(|problem| problem.is_urgent)
+        });
+        assert_eq!(urgency, [false, false, true]);
     }
 }

@@ -19,6 +19,9 @@ use crate::base::wait::Attempts;
 const RECEIPT_WAIT: Duration = Duration::from_secs(10);
 const RECEIPT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
+/// What became of a delivery that may succeed later.
+const FAILED: &str = "failed";
+
 /// Sends notifications and tests. Clones share what they remember.
 #[derive(Clone)]
 pub(crate) struct Courier {
@@ -52,7 +55,7 @@ impl Courier {
                 self.failures.lock().remove(channel);
                 return outcome;
             }
-            Outcome::Failed(..) => "failed",
+            Outcome::Failed(..) => FAILED,
             Outcome::Refused(_) => "was refused",
             Outcome::Partial(_) => "reached only some recipients",
         };
@@ -83,6 +86,11 @@ impl Courier {
         receipt
     }
 
+    /// Forgets the failures since this node was cut off. They say nothing about the channels, unlike refusals.
+    pub(crate) fn forget_failures_since(&self, cut_off: Timestamp) {
+        self.failures.lock().retain(|_, failure| failure.what != FAILED || failure.at < cut_off);
+    }
+
     /// Returns a problem for each failing channel, and forgets those that no longer exist.
     pub(crate) fn problems(&self, settings: &Settings) -> Vec<ProblemStatus> {
         let mut problems = Vec::new();
@@ -109,4 +117,19 @@ fn test_command(settings: &Settings, channel: &str) -> Option<String> {
     }
     let (receiver, _) = settings.names.iter().find(|(_, channels)| is_among(channels))?;
     Some(format!("vigil alerts test-route --send --receiver {receiver}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lost_uplink_explains_neither_earlier_failures_nor_refusals() {
+        let courier = Courier::new(Outbound::default());
+        for (channel, at, what) in [("before", 1, FAILED), ("during", 3, FAILED), ("refusing", 3, "was refused")] {
+            courier.failures.lock().insert(channel.to_owned(), Failure { at: Timestamp(at), what });
+        }
+        courier.forget_failures_since(Timestamp(2));
+        assert_eq!(Vec::from_iter(courier.failures.lock().keys().cloned()), ["before", "refusing"]);
+    }
 }
