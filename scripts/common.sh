@@ -66,6 +66,15 @@ announce_build() {
     say "built files go to $CARGO_TARGET_DIR"
 }
 
+# Installs those of the named Debian packages that this machine lacks.
+install_missing() {
+    local package missing=()
+    for package in "$@"; do
+        [ "$(dpkg-query --show --showformat='${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
+    done
+    [ "${#missing[@]}" -eq 0 ] || "$here/setup" "${missing[@]}"
+}
+
 # Downloads Debian packages, and what they need that this machine lacks, and unpacks them into DIRECTORY/root.
 unpack_packages() {
     local directory="$1" archives="$1/archives"

@@ -44,7 +44,7 @@ const SCRIPTS: [Script; 9] = [
     Script {
         test: "python",
         programs: NODE,
-        paths: &["sdk/python", "ingest/plugins", "tests/compare", "tests/outages", "docs/guides"],
+        paths: &["sdk/python", "ingest/plugins", "tests/compare", "tests/outages", "tests/week", "docs/guides"],
     },
     Script { test: "sdks", programs: NODE, paths: &["sdk", "api/openapi.json", "api/tonic", "docs/guides"] },
     Script { test: "simulations", programs: &["vigil-simulations"], paths: &["simulations"] },
