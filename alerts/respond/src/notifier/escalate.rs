@@ -61,7 +61,10 @@ impl Notifier {
             if roster.in_step && matches!(incident.state, State::Quiet | State::Resolved(_)) {
                 self.steps.note_end(incident);
             }
-            if self.is_catching_up || escalation.paused.is_some() || self.is_route_covered(escalation.route) {
+            if self.awaits_catching_up(incident)
+                || escalation.paused.is_some()
+                || self.is_route_covered(escalation.route)
+            {
                 continue;
             }
             let route = &self.settings.routes[escalation.route];

@@ -113,7 +113,7 @@ pub struct Notifier {
     inventory: Arc<Inventory>,
     incidents: Incidents,
     roster: Option<Roster>,
-    is_catching_up: bool,
+    catching_up_since: Option<Timestamp>,
     cover: Cover,
     deliveries: BTreeMap<TopicId, DeliveryState>,
     /// The topics of the notifications in flight as of the last evaluation, which is where flights begin.
@@ -152,7 +152,7 @@ impl Notifier {
             inventory: Arc::default(),
             incidents: Incidents::default(),
             roster: None,
-            is_catching_up: false,
+            catching_up_since: None,
             cover: Cover::new(),
             deliveries: BTreeMap::new(),
             in_flight: BTreeMap::new(),
@@ -210,11 +210,17 @@ impl Notifier {
         }
     }
 
-    /// While this is set, the node knows too little to send a notification or take a step of an escalation.
+    /// While this is set, the node knows too little to notify of, or escalate, the incidents that began before.
     pub fn set_catching_up(&mut self, is_catching_up: bool, now: Timestamp) {
-        if std::mem::replace(&mut self.is_catching_up, is_catching_up) != is_catching_up {
+        if self.catching_up_since.is_some() != is_catching_up {
+            self.catching_up_since = is_catching_up.then_some(now);
             self.schedule_evaluation(now);
         }
+    }
+
+    /// A new incident never waits, because the other members may be catching up too.
+    fn awaits_catching_up(&self, incident: &Incident) -> bool {
+        self.catching_up_since.is_some_and(|since| incident.case.episode.from <= since)
     }
 
     /// Says how far detection has got, for a shell in which actions can overtake the cases that they are about.
@@ -517,7 +523,9 @@ impl Notifier {
             delivery.due_since = None;
             return None;
         };
-        if self.is_catching_up || self.is_covered(topic, &notification) {
+        let incidents = &notification.incidents;
+        let waits = !incidents.is_empty() && incidents.iter().all(|incident| self.awaits_catching_up(incident));
+        if waits || self.is_covered(topic, &notification) {
             delivery.due_since = None;
             return None;
         }
@@ -525,7 +533,7 @@ impl Notifier {
         // Is it due?
         let not_before = self.after_head_start(&notification, survey, pending_since);
         let not_before =
-            not_before.plus_millis(self.cut_off_wait(&notification)).max(self.doubted_until(&notification));
+            not_before.plus_millis(self.cut_off_wait(&notification)).max(self.doubted_until(topic.id, &notification));
         if now < not_before {
             delivery.due_since = None;
             return Some(not_before);

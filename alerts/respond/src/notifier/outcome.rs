@@ -101,7 +101,7 @@ impl Notifier {
         let flight = delivery.flight.take().expect("the delivery was found by its flight");
         match outcome {
             Outcome::Delivered(handle) => {
-                self.uplink.note_contact(now);
+                self.uplink.note_delivery(now);
                 let handle = if flight.follow_up.is_none() { bounded(handle) } else { String::new() };
                 self.append(flight.success(), &handle, now, effects);
                 // Until the record is in the log, the state still says that the notification is due.
@@ -196,7 +196,7 @@ impl Notifier {
         let goes_down = failure.down && !self.obstacles.is_down(failure.topic, via, now);
         self.obstacles.note_failure(&failure, self.me, now);
         if self.is_cut_off() {
-            self.uplink.note_failure_while_cut_off(now);
+            self.uplink.note_failure_while_cut_off(failure.topic, now);
         }
 
         // The next member may have a better network path, but a `Retry-After` applies to all members.

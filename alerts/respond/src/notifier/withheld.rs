@@ -129,7 +129,7 @@ impl Notifier {
         let notification = topic.notification(survey, &self.settings, delivery.pending_since.unwrap_or(now));
         let Some(notification) = notification else { return Progress::GroupOngoing };
         let not_before = notification.not_before.plus_millis(self.cut_off_wait(&notification));
-        let not_before = not_before.max(self.doubted_until(&notification));
+        let not_before = not_before.max(self.doubted_until(topic.id, &notification));
         if now < not_before {
             return Progress::NotDue { until: not_before };
         }

@@ -48,6 +48,31 @@ fn the_last_survivor_pages_even_if_its_receiver_has_failed_too() {
 }
 
 #[test]
+fn failures_of_another_alert_do_not_put_off_the_report_of_the_last_survivor() {
+    let broken = Some(("ops", Outcome::Failed(None, "no route to host".to_owned())));
+    let mut world = World::new(1, Plan { broken, ..Plan::new(3, one_receiver()) });
+    world.cut(&[0, 0, 1]);
+    world.see(2, case("r", "web", START, START));
+    world.run_to(400);
+    assert!(world.notifier(2).has_lost_uplink());
+    world.see(2, offline(400));
+    world.plan.broken = None;
+    world.run_to(510);
+    assert_eq!(told(&world), [Status::Firing; 2]);
+    assert!(!world.notifier(2).has_lost_uplink(), "its receiver answers");
+}
+
+#[test]
+fn a_node_that_is_catching_up_pages_for_a_new_incident() {
+    let mut world = World::new(1, Plan::new(1, one_receiver()));
+    world.run(0, |notifier, now, _| notifier.set_catching_up(true, now));
+    world.run_to(10);
+    world.see(0, case("r", "web", after(10), after(10)));
+    world.run_to(120);
+    assert_eq!(told(&world), [Status::Firing]);
+}
+
+#[test]
 fn a_problem_that_lasts_for_days_stays_one_acknowledged_incident() {
     let mut world = World::new(1, Plan::new(1, one_receiver()));
     world.see(0, offline(0));

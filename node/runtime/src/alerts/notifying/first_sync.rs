@@ -25,7 +25,7 @@ impl FirstSync {
         FirstSync { begun: now, last_behind: now, is_over: false }
     }
 
-    /// Returns whether the node should leave all notifying to the members that it is fetching from.
+    /// Returns whether the node should leave earlier incidents to the members that it is fetching from.
     fn update(&mut self, is_behind: bool, now: Instant) -> bool {
         if is_behind {
             self.last_behind = now;

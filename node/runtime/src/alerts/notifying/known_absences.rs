@@ -1,7 +1,7 @@
 //! Keeps an offline member to one incident, once that incident explains its consequences.
 //!
 //! Without the member, its hosts seem silent and rules lack its data. That is no news to the person who has acknowledged
-//! that it is offline. A node that is cut off sees the same of all others, and reports only that they are offline.
+//! that it is offline. A node without an uplink sees the same of all others, and reports only that they are offline.
 
 use std::collections::BTreeMap;
 

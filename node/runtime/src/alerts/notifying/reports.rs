@@ -46,7 +46,9 @@ impl Responder {
         self.member_problems.renew_older_than(now.plus_millis(-self.notifier.settings().resolve_after / 2), now);
         for (node, problem) in self.member_problems.due_reports(&found, index, now, is_reported) {
             let name = context.members.name(&node);
-            let continued = open.iter().filter(|(_, about)| *about == (node, problem));
+            // The other problems can have a new cause each day, which an old acknowledgement must not cover.
+            let has_one_cause = matches!(problem, MemberProblem::Offline | MemberProblem::Full);
+            let continued = open.iter().filter(|(_, about)| has_one_cause && *about == (node, problem));
             let since = continued.filter_map(|(id, _)| cases.case(id)).map(|case| case.episode.from).min();
             self.outbox.push(now, |fields| {
                 member_problems::write(&node, &name, problem, fields);
@@ -71,14 +73,16 @@ impl Responder {
     fn follow_absences(&mut self, open: &[(IncidentId, (NodeId, MemberProblem))], now: Timestamp) {
         let members = self.context.members.snapshot();
         let me = self.context.log.node;
-        let unreachable = members.full_members().filter(|node| **node != me && !self.context.rows.is_reachable(node));
+        // A restricted member does not count, since a shop that is closed for weeks would hide other problems.
+        let is_away = |node: &NodeId| *node != me && members.is_full(node) && !self.context.rows.is_reachable(node);
+        let unreachable = members.full_members().filter(|node| is_away(node));
         // Of two equal sides, neither may count on the other to report.
-        let is_cut_off = self.notifier.is_cut_off() && 2 * unreachable.count() > members.full_members().count();
+        let is_cut_off = self.notifier.has_lost_uplink() && 2 * unreachable.count() > members.full_members().count();
         let is_acknowledged = |id: &IncidentId| {
             let incident = self.notifier.incident(id, now);
             incident.is_some_and(|(incident, _)| matches!(incident.state, State::Acknowledged(_)))
         };
-        let offline = open.iter().filter(|(_, (node, problem))| *problem == MemberProblem::Offline && *node != me);
+        let offline = open.iter().filter(|(_, (node, problem))| *problem == MemberProblem::Offline && is_away(node));
         let known = offline.filter(|(id, _)| is_cut_off || is_acknowledged(id));
         let absent: Vec<NodeId> = known.map(|(_, (node, _))| *node).collect();
         for case in self.known_absences.update(&absent, is_cut_off, now) {

@@ -46,6 +46,9 @@ struct Saved {
     /// `backup.keep` would never be applied.
     #[serde(default)]
     first_requested_ms: Option<i64>,
+    /// When the first attempt since the last scheduled backup began. It may have ended together with its process.
+    #[serde(default)]
+    first_attempt_ms: Option<i64>,
 }
 
 /// The newest backup.
@@ -72,8 +75,6 @@ struct Schedule {
     saved: Saved,
     failing: Option<Failing>,
     failures: u64,
-    /// When the latest attempt of this process began.
-    attempted: Option<Timestamp>,
 }
 
 impl Schedule {
@@ -84,9 +85,10 @@ impl Schedule {
             last: None,
             was_on_another_disk: false,
             first_requested_ms: None,
+            first_attempt_ms: None,
         };
         let saved = saved.filter(|saved| saved.to == settings.to).unwrap_or(fresh);
-        Schedule { settings, saved, failing: None, failures: 0, attempted: None }
+        Schedule { settings, saved, failing: None, failures: 0 }
     }
 
     /// Returns when the next backup should begin, whatever has failed.
@@ -114,6 +116,7 @@ impl Schedule {
         self.saved.was_on_another_disk |= made.remark.is_none();
         self.saved.last = Some(made);
         self.saved.first_requested_ms = None;
+        self.saved.first_attempt_ms = None;
         self.failing = None;
     }
 
@@ -143,7 +146,7 @@ impl Schedule {
             let fix = format!("see whether {to} is slow or hangs, or raise backup.every");
             let mut problem = Problem::failure(detail, fix);
             // A node that was switched off is making up for it, and gets the usual time for that.
-            problem.is_urgent = self.attempted.is_none_or(|began| now > after(began, late_max));
+            problem.is_urgent = self.saved.first_attempt_ms.is_none_or(|began| began < now.minus(late_max).millis());
             return Some(problem);
         }
         let last = self.saved.last.as_ref()?;
@@ -224,7 +227,8 @@ impl Scheduler {
     }
 
     async fn attempt(&mut self, began: Timestamp) {
-        self.schedule.attempted = Some(began);
+        self.schedule.saved.first_attempt_ms.get_or_insert(began.millis());
+        self.save();
         self.publish();
         let BackupSettings { to, keep, .. } = &self.schedule.settings;
         let request = BackupRequest { path: to.display().to_string(), with_identity: false, keep: Some(*keep) };
@@ -376,7 +380,7 @@ mod tests {
         let every = Duration::from_secs(86_400);
         let day = |number: u32| after(Timestamp(0), number * every);
         let mut schedule = Schedule::new(BackupSettings { to: "/mnt".into(), every, keep: 1 }, None, day(0));
-        schedule.attempted = Some(day(3));
+        schedule.saved.first_attempt_ms = Some(day(3).millis());
         let urgency = [3, 4].map(|number| schedule.problem(day(number)).map(|problem| problem.is_urgent));
         assert_eq!(urgency, [Some(false), Some(true)]);
     }

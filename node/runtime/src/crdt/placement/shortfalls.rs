@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use vigil_backend::{AuthorPlacement, CopyState};
+use vigil_backend::{AuthorPlacement, CopyState, HolderStatus};
 use vigil_model::{Class, NodeId};
 
 use super::report::AuthorCopies;
@@ -31,8 +31,8 @@ struct Shortfall {
     is_reported: bool,
 }
 
-/// What will restore the copies.
-#[derive(Clone, Copy, PartialEq, Eq)]
+/// What will restore the copies, the most urgent first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Remedy {
     Person,
     Copying,
@@ -47,8 +47,7 @@ impl Shortfalls {
         let before = std::mem::take(&mut self.0);
         let mut problems = Vec::new();
         for AuthorCopies { class, author, status, only_ages_differ } in copies {
-            let Some((why, fix, remedy)) = explain(status) else { continue };
-            let remedy = if *only_ages_differ { Remedy::EndOfGrace } else { remedy };
+            let Some((why, fix, remedy)) = explain(status, *only_ages_differ) else { continue };
             let known = before.get(&(*class, *author));
             let unchanged = known.filter(|known| known.why == why && known.remedy == remedy);
             let since = unchanged.map_or(now, |known| known.since);
@@ -79,35 +78,33 @@ impl Shortfalls {
 }
 
 /// Returns why there are too few copies, and what to do.
-fn explain(author: &AuthorPlacement) -> Option<(String, &'static str, Remedy)> {
-    if let Some(why) = &author.shortfall {
+fn explain(author: &AuthorPlacement, only_ages_differ: bool) -> Option<(String, &'static str, Remedy)> {
+    let unmet = author.shortfall.clone().map(|why| {
         let fix = "add a member, or change the settings or the rule that `vigil placement` shows";
-        return Some((why.clone(), fix, Remedy::Person));
-    }
-    let mut counted = author.holders.iter().filter(|holder| holder.state != CopyState::Silent);
-    if let Some(holder) = author.holders.iter().find(|holder| holder.state == CopyState::Lost) {
-        let why = format!("{} is missing events, and no copy is left", holder.name);
-        return Some((
-            why,
-            "bring them back with `vigil import`, or run `vigil placement accept-loss`",
-            Remedy::Person,
-        ));
-    }
-    let (holder, since) = counted.find_map(|holder| Some((holder, holder.lacks_since.as_ref()?)))?;
-    let fix = match holder.state {
-        CopyState::Offline => {
-            "start that member or remove it; otherwise another stands in after the rule's restore_after"
+        (why, fix, if only_ages_differ { Remedy::EndOfGrace } else { Remedy::Person })
+    });
+    let of_holders = author.holders.iter().filter_map(explain_holder);
+    unmet.into_iter().chain(of_holders).min_by_key(|(.., remedy)| *remedy)
+}
+
+fn explain_holder(holder: &HolderStatus) -> Option<(String, &'static str, Remedy)> {
+    let (fix, remedy) = match holder.state {
+        CopyState::Silent => return None,
+        CopyState::Lost => {
+            let fix = "bring them back with `vigil import`, or run `vigil placement accept-loss`";
+            return Some((format!("{} is missing events, and no copy is left", holder.name), fix, Remedy::Person));
         }
-        _ => "run `vigil doctor` on that member; it says whether its disk is full",
+        CopyState::Offline => {
+            let fix = "start that member or remove it; otherwise another stands in after the rule's restore_after";
+            (fix, Remedy::ReturnOrStandIn)
+        }
+        _ => ("run `vigil doctor` on that member; it says whether its disk is full", Remedy::Copying),
     };
-    let remedy = if holder.state == CopyState::Offline { Remedy::ReturnOrStandIn } else { Remedy::Copying };
-    Some((format!("{} is missing events from {since} on", holder.name), fix, remedy))
+    Some((format!("{} is missing events from {} on", holder.name, holder.lacks_since.as_ref()?), fix, remedy))
 }
 
 #[cfg(test)]
 mod tests {
-    use vigil_backend::HolderStatus;
-
     use super::*;
 
     fn lacking(since: Option<&str>) -> [AuthorCopies; 1] {
@@ -137,6 +134,16 @@ mod tests {
         };
         assert_eq!([urgency(0, CopyState::Offline), urgency(1, CopyState::Offline)], [None, Some(false)]);
         assert_eq!([urgency(2, CopyState::Copying), urgency(3, CopyState::Copying)], [Some(false), Some(true)]);
+    }
+
+    #[test]
+    fn a_mild_shortfall_does_not_hide_a_serious_one() {
+        let [AuthorCopies { mut status, .. }] = lacking(Some("1"));
+        status.shortfall = Some("the ages differ".to_owned());
+        status.holders.insert(0, HolderStatus { state: CopyState::Offline, ..status.holders[0].clone() });
+        assert!(matches!(explain(&status, true), Some((.., Remedy::Copying))));
+        status.holders[1].state = CopyState::Lost;
+        assert!(matches!(explain(&status, true), Some((.., Remedy::Person))));
     }
 
     #[test]
