@@ -82,7 +82,9 @@ class Machine:
             os.kill(init, signal.SIGKILL)
         else:
             self.container.kill()
-        self.container.wait()
+        # An interrupted command leaves an orphan to this process, and the machine cannot end until that is reaped.
+        while self.container.poll() is None:
+            os.wait()
         self.container = None
         for group in self.groups:
             for directory, _, _ in os.walk(group, topdown=False):
