@@ -13,7 +13,7 @@ fn commands_and_their_subcommands_get_pages_with_options_and_examples() {
     for (page, parts) in [
         ("vigil.1", &[".TH VIGIL 1", r"vigil\-up(1)", "EXIT STATUS", "stopped by Ctrl"][..]),
         ("vigil-up.1", &[r"\-\-data\-dir", r"\-\-env\-file", ".SH EXAMPLES", r"vigil up \-\-profile edge"]),
-        ("vigil-rules-import.1", &[r"\-\-enable", r"\fBvigil\-rules\fR(1)"]),
+        ("vigil-rules-import.1", &[r"\-\-activate", r"\fBvigil\-rules\fR(1)"]),
     ] {
         let text = std::fs::read_to_string(dir.join(page)).expect(page);
         parts.iter().for_each(|part| assert!(text.contains(part), "{part} is not in {page}:\n{text}"));

@@ -1,8 +1,8 @@
 # What Ada lets the sites watch, once the shop runs.
 # shellcheck shell=bash
-vigil rules import /week/logins/rules --enable
-vigil rules import /opt/week/files/host-silent.yml --enable
-vigil rules import /opt/week/files/exporters.yml --enable
+vigil rules import /week/logins/rules --activate
+vigil rules import /opt/week/files/host-silent.yml --activate
+vigil rules import /opt/week/files/exporters.yml --activate
 
 vigil checks save shop - --activate <<'END'
 name: Shop
