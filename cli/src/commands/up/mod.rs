@@ -223,7 +223,7 @@ mod tests {
     #[test]
     fn the_banner_of_a_first_start() {
         expect![[r#"
-            Vigil 0.1.0   node "laptop-7f3a" (new), ready in 120 ms
+            Vigil 0.2.0   node "laptop-7f3a" (new), ready in 120 ms
               data     /var/lib/vigil   new
               http     http://127.0.0.1:8080/
               index    up to date
@@ -250,7 +250,7 @@ mod tests {
             ..started()
         };
         expect![[r#"
-            Vigil 0.1.0   node "laptop-7f3a" (resumed), ready in 120 ms
+            Vigil 0.2.0   node "laptop-7f3a" (resumed), ready in 120 ms
               data     /var/lib/vigil   resumed, 41 223 events
               cut      block 17 was torn, nothing acknowledged was in it
               http     http://127.0.0.1:9000/
@@ -285,7 +285,7 @@ mod tests {
             ..started()
         };
         expect![[r#"
-            Vigil 0.1.0   node "laptop-7f3a" (resumed), ready in 120 ms
+            Vigil 0.2.0   node "laptop-7f3a" (resumed), ready in 120 ms
               data     /var/lib/vigil   resumed, 0 events
               http     https://0.0.0.0:8443/
                        certificate AB:CD
