@@ -1,10 +1,12 @@
 //! Tests sliding thresholds and the end of an absence on real nodes.
 
+use std::time::Duration;
+
 use serde_json::json;
 use vigil_tests::remote_write::now_millis;
-use vigil_tests::{Receiver, Site};
+use vigil_tests::{Cluster, Receiver, Site, TestClock};
 
-use crate::{incident, notifications_for};
+use crate::{RULE, incident, notifications_for, tries};
 
 const MINUTE_MS: i64 = 60_000;
 
@@ -37,4 +39,28 @@ fn the_incident_about_a_silent_host_resolves_when_it_returns() {
 
     send(site, "heartbeat", now_millis());
     site.wait("it resolves", |site| incident(site, "web-1").is_some_and(|incident| incident["state"] == "resolved"));
+}
+
+#[test]
+fn a_node_that_is_suspended_while_it_evaluates_rules_waits_for_the_senders() {
+    let silent = "title: T\nid: silent\nquery: heartbeat\ngroup-by: host\nwindow: 5m\nwhen: count < 1\n";
+    let clock = TestClock::start();
+    let cluster = Cluster::with_clock(&clock, &[("a", "")]);
+    let site = &cluster.sites[0];
+    site.post("/v1/rules", &json!({"rules": [{"text": silent}, {"text": RULE}], "activate": true}).to_string());
+    send(site, "heartbeat", now_millis());
+    site.wait("the rules are at work", |site| {
+        tries(site, "web-2", 3);
+        incident(site, "web-2").is_some()
+    });
+
+    // Detection begins when a request is acknowledged, so many of the jumps fall into its rounds.
+    let traffic = "{\"message\":\"an order was placed\"}\n".repeat(2_000);
+    for jump in 0..40 {
+        site.client().ingest(&traffic);
+        std::thread::sleep(Duration::from_micros(250 * jump));
+        clock.advance(Duration::from_secs(20 * 60));
+    }
+    assert_eq!(incident(site, "web-1"), None);
+    site.hurry("the silence is reported after the grace period", |site| incident(site, "web-1").is_some());
 }

@@ -80,7 +80,7 @@ pub(super) struct Detector {
     reports: Sender<Detected>,
     /// When a round last found new blocks.
     active_at: Timestamp,
-    round_ended: Option<Timestamp>,
+    round_began: Option<Timestamp>,
 }
 
 impl Detector {
@@ -101,7 +101,7 @@ impl Detector {
             reported: None,
             reports,
             active_at: now,
-            round_ended: None,
+            round_began: None,
             context,
         };
         if let Some(outage) = outages::before_start(&detector.context, now) {
@@ -113,21 +113,22 @@ impl Detector {
     }
 
     pub(super) fn round(&mut self) -> Next {
+        // A round judges no later time than this, so a suspension in the middle of it is noticed first by the next one.
+        let now = clock::now();
+        if let Some(outage) = self.round_began.replace(now).and_then(|from| outages::between(&self.context, from, now))
+        {
+            self.episode_builder.note_outage(outage);
+        }
         // A notifier that cannot keep up slows detection down.
         if self.reports.is_full() {
-            self.round_ended = None;
             self.context.calls.wake();
             return Next::After(GATHER);
-        }
-        let now = clock::now();
-        if let Some(outage) = self.round_ended.and_then(|from| outages::during_wait(&self.context, from, now)) {
-            self.episode_builder.note_outage(outage);
         }
         if self.is_behind() {
             self.active_at = now;
         }
         let rules_before = self.evaluator.active().set;
-        if let Some(detected) = self.step() {
+        if let Some(detected) = self.step(now) {
             let is_urgent = !detected.cases.is_empty() || detected.rules.set != rules_before;
             // A notifier that has failed starts detection again, which then reports all cases.
             let _ = self.reports.send(detected);
@@ -135,9 +136,7 @@ impl Detector {
                 self.context.calls.wake();
             }
         }
-        let now = clock::now();
-        self.round_ended = Some(now);
-        self.next(now)
+        self.next(clock::now())
     }
 
     /// Writes the last counts.
@@ -164,8 +163,7 @@ impl Detector {
     }
 
     /// Does a bounded amount of work. Returns a report if one is due.
-    fn step(&mut self) -> Option<Detected> {
-        let now = clock::now();
+    fn step(&mut self, now: Timestamp) -> Option<Detected> {
         self.outbox.advance();
         self.follow_rules(now);
         // Backpressure: while the log accepts no writes, findings would only pile up here.
@@ -257,7 +255,7 @@ impl Detector {
                 }
                 let received = received(&*store, BlockRef { log, seq: batch.seq }, now);
                 self.evaluator.take(batch, &self.context.members.name(&own.node), received, &mut self.outbox);
-                self.upto = self.upto.max(received);
+                self.upto = self.upto.max(received.min(now));
             }
         }
         // No batch means that there is no body up to `durable`.

@@ -6,7 +6,7 @@ use vigil_node::Mode;
 
 use crate::alerts::context::AlertContext;
 
-/// A wait of the detection worker that takes this long means that the process or its machine was suspended.
+/// Such a long time between two rounds of detection means that the process or its machine was suspended, or stalled.
 const SUSPENDED_MS: i64 = 10_000;
 
 /// Returns the time since the last block of this node's previous process.
@@ -17,8 +17,8 @@ pub(super) fn before_start(context: &AlertContext, now: Timestamp) -> Option<Out
     Some(Outage { from, until: now })
 }
 
-/// Returns a wait of the detection worker if the node was suspended or full during it.
-pub(super) fn during_wait(context: &AlertContext, from: Timestamp, until: Timestamp) -> Option<Outage> {
+/// Returns the time between the beginnings of two rounds, if the node was suspended or full during it.
+pub(super) fn between(context: &AlertContext, from: Timestamp, until: Timestamp) -> Option<Outage> {
     let was_suspended = until >= from.plus_millis(SUSPENDED_MS);
     let is_full = matches!(context.shared.machine.lock().mode, Mode::NoSpace(_));
     (was_suspended || is_full).then_some(Outage { from, until })
