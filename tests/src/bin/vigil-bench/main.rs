@@ -49,7 +49,7 @@ const BENCHES: &[Bench] = &[
     Bench { name: "index", about: "terms and partitions alone, no log", run: program::index },
     Bench { name: "ingest", about: "formats, scrubbing and stages alone, on one thread", run: program::parse },
     Bench { name: "detect", about: "Sigma rules alone, on one thread", run: program::detect },
-    Bench { name: "policies", about: "the conditions of workflows alone, on one thread", run: program::policies },
+    Bench { name: "workflows", about: "the conditions of workflows alone, on one thread", run: program::workflows },
     Bench { name: "correlate", about: "correlations and risk scores alone, on one thread", run: program::correlate },
     Bench { name: "ingest-short", about: "1 M NDJSON events of 270 bytes over HTTP, to indexed", run: ingest::short },
     Bench { name: "ingest-wide", about: "wide security events of 2.4 KB over HTTP, to indexed", run: ingest::wide },

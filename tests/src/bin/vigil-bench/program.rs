@@ -31,9 +31,9 @@ pub(crate) fn correlate() -> anyhow::Result<Value> {
     inside("correlate")
 }
 
-/// Evaluations of policies.
-pub(crate) fn policies() -> anyhow::Result<Value> {
-    inside("policies")
+/// Evaluations of the conditions of workflows.
+pub(crate) fn workflows() -> anyhow::Result<Value> {
+    inside("workflows")
 }
 
 fn inside(name: &str) -> anyhow::Result<Value> {
