@@ -106,8 +106,10 @@ impl Draft<'_> {
     /// Like [`Draft::outer`], for all members of a JSON object.
     pub(crate) fn outer_object(&mut self, text: &str) -> Result<(), Refusal> {
         let mut outer = Fields::default();
+        outer.begin_part_of(self.fields);
         json::read_exact(text, &mut outer)?;
         outer.builder.settle();
+        self.fields.adopt_duplicates(&mut outer);
         outer.builder.iter().try_for_each(|(name, value)| self.outer(name, value))
     }
 

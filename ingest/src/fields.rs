@@ -45,6 +45,19 @@ impl Fields {
         self.duplicates.iter_mut().for_each(Vec::clear);
     }
 
+    /// Resets for a part of an event that is parsed apart, and treats repeated keys as that event does.
+    pub(crate) fn begin_part_of(&mut self, event: &Fields) {
+        self.clear();
+        self.duplicates = event.duplicates.is_some().then(Vec::new);
+    }
+
+    /// Takes over which keys such a part has repeated.
+    pub(crate) fn adopt_duplicates(&mut self, part: &mut Fields) {
+        if let (Some(all), Some(of_part)) = (&mut self.duplicates, &mut part.duplicates) {
+            all.append(of_part);
+        }
+    }
+
     /// Releases the memory of a large event after it was written, since the next may not come soon.
     pub(crate) fn release_memory(&mut self) {
         if self.builder.bytes_bound() > KEPT_BYTES {

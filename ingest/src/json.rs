@@ -89,9 +89,12 @@ pub(crate) fn value<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
 
 /// Like [`read`], but `rename` maps each top-level name by appending to the fields' empty path.
 pub(crate) fn read_renamed(text: &str, fields: &mut Fields, rename: Rename) -> Result<(), Refusal> {
+    let first = fields.builder.len();
+    fields.watch.replaced.clear();
     let mut json = serde_json::Deserializer::from_str(text);
     let read = json.deserialize_map(Renamed { fields: &mut *fields, rename }).and_then(|()| json.end());
-    read.map_err(|error| fields.refusal.take().unwrap_or_else(|| not_json(&error)))
+    read.map_err(|error| fields.refusal.take().unwrap_or_else(|| not_json(&error)))?;
+    duplicates::keep(fields, first)
 }
 
 /// Appends the mapped form of a name to the path.

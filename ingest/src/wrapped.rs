@@ -6,13 +6,17 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::fmt;
 
+use serde::Deserializer;
+use serde::de::{Error, MapAccess, Visitor};
 use serde_json::value::RawValue;
 use vigil_model::limits::NESTING_MAX;
 use vigil_model::{RecordBuilder, Timestamp, Value};
 
 use crate::event::time_names::TimeRank;
-use crate::json::fields_of_json;
+use crate::fields::Fields;
+use crate::json::{fields_of_json, read_exact};
 use crate::scan::Scanner;
 use crate::time::{self, SourceZone};
 
@@ -121,7 +125,7 @@ fn open_within(document: &[u8], levels: usize) -> Option<Wrapped<'_>> {
         return None;
     }
     let (first, _) = first_member(document)?;
-    let mut members: BTreeMap<Cow<'_, str>, &RawValue> = serde_json::from_slice(document).ok()?;
+    let mut members = distinct_members(document)?;
     if OF_EVENTS.iter().any(|name| members.contains_key(*name)) {
         return None;
     }
@@ -141,19 +145,53 @@ fn open_within(document: &[u8], levels: usize) -> Option<Wrapped<'_>> {
         return (!events.is_empty()).then_some(Wrapped { events, envelope });
     }
     let Wrapped { events, envelope } = open_within(list.get().as_bytes(), levels.checked_sub(1)?)?;
-    let mut members: BTreeMap<Cow<'_, str>, &RawValue> = members;
+    let mut members: Members<'_> = members;
     if envelope != "{}" {
         members.insert(name.into(), serde_json::from_str(&envelope).ok()?);
     }
     Some(Wrapped { events, envelope: serde_json::to_string(&members).ok()? })
 }
 
-/// Returns the fields of an envelope, unless it is too large to be copied into events of this size.
+type Members<'d> = BTreeMap<Cow<'d, str>, &'d RawValue>;
+
+/// Returns the members of an object, unless it repeats a key. Only as one event does it then keep all its values.
+fn distinct_members(document: &[u8]) -> Option<Members<'_>> {
+    let mut json = serde_json::Deserializer::from_slice(document);
+    let members = json.deserialize_map(DistinctMembers).ok()?;
+    json.end().ok().map(|()| members)
+}
+
+struct DistinctMembers;
+
+impl<'de> Visitor<'de> for DistinctMembers {
+    type Value = Members<'de>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a JSON object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Members<'de>, A::Error> {
+        let mut members = Members::new();
+        while let Some((name, value)) = map.next_entry()? {
+            if members.insert(name, value).is_some() {
+                return Err(A::Error::custom("a key is repeated"));
+            }
+        }
+        Ok(members)
+    }
+}
+
+/// Returns the fields of an envelope, unless it repeats a key or is too large to be copied into events of this size.
 pub(crate) fn shared_fields(envelope: &[u8], event_bytes: usize) -> Option<RecordBuilder> {
     if envelope.len() > (SHARED_RATIO_MAX * event_bytes).clamp(SHARED_BYTES.0, SHARED_BYTES.1) {
         return None;
     }
-    fields_of_json(std::str::from_utf8(envelope).ok()?).ok().filter(|fields| fields.len() <= SHARED_FIELDS_MAX)
+    let mut fields = Fields::default();
+    fields.duplicates = Some(Vec::new());
+    read_exact(std::str::from_utf8(envelope).ok()?, &mut fields).ok()?;
+    fields.builder.settle();
+    let repeats_key = fields.duplicates.as_ref().is_some_and(|keys| !keys.is_empty());
+    (!repeats_key && fields.builder.len() <= SHARED_FIELDS_MAX).then_some(fields.builder)
 }
 
 /// Makes an object of the members before a list, given the document up to [`list_start`]. No list's name has a comma.

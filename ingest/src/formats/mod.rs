@@ -135,7 +135,7 @@ impl Sink<'_> {
     }
 
     /// Has the following events share the members of a JSON object. If that would multiply their size, which is about
-    /// `event_bytes`, the object becomes an event of its own.
+    /// `event_bytes`, or lose the value of a repeated key, the object becomes an event of its own.
     fn enter_envelope(&mut self, number: u64, envelope: &[u8], event_bytes: usize) {
         let shared = wrapped::shared_fields(envelope, event_bytes);
         if shared.is_none() {

@@ -70,3 +70,18 @@ fn every_value_of_a_repeated_key_is_stored() {
         &["user_3 al bo cy flat nested", "2026-08-01 time_2 12ms first second"],
     );
 }
+
+#[test]
+fn a_repeated_key_keeps_its_values_in_bodies_and_envelopes() {
+    let repeated = r#""user":"first-user","user":"last-user""#;
+    let records = r#""Records":[{"time":"2026-08-01T12:00:00Z","a":1}]"#;
+    for (format, input) in [
+        (Format::Syslog, format!(r#"<14>Aug  1 12:00:00 web app[1]: {{"message":"m",{repeated}}}"#)),
+        (Format::Gelf, format!(r#"{{"version":"1.1","host":"h","short_message":"m","_by":{{{repeated}}}}}"#)),
+        (Format::Ndjson, format!("{{{records},{repeated}}}")),
+        (Format::Ndjson, format!(r#"{{{records},"by":{{{repeated}}}}}"#)),
+    ] {
+        let stored = events(format, &format!("{input}\n")).concat();
+        assert!(stored.contains("first-user") && stored.contains("last-user"), "{input}: {stored}");
+    }
+}

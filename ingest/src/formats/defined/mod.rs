@@ -311,7 +311,7 @@ impl Bodies {
 impl Bodies {
     /// Parses a JSON object body. Its members become fields and override the header's, except for `host`.
     fn object(&mut self, object: &str, message: &str, draft: &mut Draft<'_>) -> Result<(), Mismatch> {
-        self.inner.clear();
+        self.inner.begin_part_of(draft.fields);
         if json::read_repaired(object, &mut self.inner, |_| ()).is_err() {
             return Ok(());
         }
@@ -319,6 +319,7 @@ impl Bodies {
         draft.fields.forget(MESSAGE);
         let header_fields = draft.fields.builder.len();
         merge(&mut self.inner, draft, |_| true)?;
+        draft.fields.adopt_duplicates(&mut self.inner);
         prefer_level_of_body(header_fields, draft)?;
         prefer_host_of_header(draft)?;
         if has_message { Ok(()) } else { Ok(draft.text(MESSAGE, message)?) }
