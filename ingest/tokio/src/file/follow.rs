@@ -28,6 +28,8 @@ const WHOLE_AFTER: Duration = Duration::from_secs(5);
 const LINE_ENDS_AFTER: Duration = Duration::from_secs(20);
 /// A program that buffers its output writes multiples of this size, and rests in the middle of a line.
 const BUFFER_BYTES: u64 = 4096;
+/// Idle time after which a line that such a program has begun is reported, since the program may have crashed.
+const LINE_REPORTED_AFTER: Duration = Duration::from_secs(5 * 60);
 /// How long an incomplete event in a renamed file waits for the next file.
 const ROTATED_WITHIN: Duration = Duration::from_secs(5);
 
@@ -62,6 +64,8 @@ pub(super) struct Follow {
     last_read: Instant,
     /// The last two lengths at which the file has rested.
     rests: [u64; 2],
+    /// The length at which an unfinished line was last reported.
+    noted_rest: Option<u64>,
     /// When to check whether pending lines form a complete event.
     ask: Option<Instant>,
     /// The globs match it.
@@ -116,6 +120,7 @@ impl Follow {
             opened: last_read,
             last_read,
             rests: [at; 2],
+            noted_rest: None,
             ask: Some(last_read + continuation()),
             found: true,
             is_new: true,
@@ -216,9 +221,13 @@ impl Follow {
         }
         let is_buffered =
             [length, length.abs_diff(self.rests[0])].iter().any(|bytes| bytes.is_multiple_of(BUFFER_BYTES));
-        let is_cut_off = self.reading.is_within_line() && !self.reading.is_whole() && !is_buffered;
-        if is_cut_off && now - self.last_read >= LINE_ENDS_AFTER {
-            self.reading.end_line(gather, job.counts());
+        let rests_within_line = self.reading.is_within_line() && !self.reading.is_whole();
+        if rests_within_line && now - self.last_read >= LINE_ENDS_AFTER {
+            if !is_buffered {
+                self.reading.end_line(gather, job.counts());
+            } else if now - self.last_read >= LINE_REPORTED_AFTER && self.noted_rest.replace(length) != Some(length) {
+                job.note(&format!("{} ends within a line, which is stored once its end is written", self.path));
+            }
         }
         if self.reading.is_whole() && now - self.last_read >= WHOLE_AFTER {
             self.finish(job, gather);

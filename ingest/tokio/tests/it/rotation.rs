@@ -363,3 +363,22 @@ async fn the_last_line_of_a_crash_comes_once_although_it_has_no_end() {
         assert_eq!(messages(&kept), once(&["one", "three", "two"]));
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_line_that_a_buffer_has_cut_off_is_reported_and_waits_for_its_end() {
+    let files = Files::new();
+    let kept = RecordingIntake::new();
+    let begun = "x".repeat(4096 - "one\n".len());
+    files.append("app.log", &format!("one\n{begun}"));
+    let at = TestSource::with(with(&files, "app.log", Format::Lines, false), &files.state(), kept.clone()).await;
+    kept.soon(1).await;
+    let is_reported = || {
+        kept.skip(Duration::from_secs(60));
+        at.counted().problem.is_some_and(|problem| problem.reason.contains("app.log ends within a line"))
+    };
+    until(is_reported, || "no problem is reported".to_owned()).await;
+    files.append("app.log", "y\n");
+    kept.soon(2).await;
+    at.stop().await;
+    assert_eq!(messages(&kept), once(&["one", &format!("{begun}y")]));
+}
