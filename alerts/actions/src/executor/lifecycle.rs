@@ -16,6 +16,7 @@ use crate::{Action, Verb};
 
 /// The block stays, since the list may serve other machines, or a cache may be about to expire.
 const STILL_RESOLVES: &str = "not effective here: this host's resolver still answers for the domain";
+const NOT_ASKED: &str = "not verified yet: this host's resolver has not been asked";
 /// Domains that are looked up at a time. Each can take a second, and all others wait.
 const LOOKUPS_MAX: usize = 4;
 
@@ -68,15 +69,19 @@ impl<H: Host> Executor<H> {
         self.release(failed);
     }
 
-    /// Notes for the first blocked domains whether the resolver follows the list.
+    /// Notes for the first blocked domains whether the resolver follows the list. Later reviews ask for the others.
     fn ask_resolver(&mut self, ids: &[String]) {
         let active = ids.iter().map(|id| self.journal.entry(id)).filter(|entry| entry.state == State::Active);
         let blocks = active.map(|entry| &entry.request).filter(|request| request.action.verb() == Verb::BlockDomain);
-        let domains: Vec<_> =
-            blocks.take(LOOKUPS_MAX).map(|request| (request.id.clone(), request.action.target())).collect();
-        for (id, domain) in domains {
-            let detail = if self.host.resolves(&domain) { STILL_RESOLVES } else { "" };
-            self.journal.set(&id, State::Active, detail.to_owned());
+        let domains: Vec<_> = blocks.map(|request| (request.id.clone(), request.action.target())).collect();
+        for (id, domain) in domains.iter().take(LOOKUPS_MAX) {
+            let detail = if self.host.resolves(domain) { STILL_RESOLVES } else { "" };
+            self.journal.set(id, State::Active, detail.to_owned());
+        }
+        for (id, _) in domains.iter().skip(LOOKUPS_MAX) {
+            if self.journal.entry(id).detail.is_empty() {
+                self.journal.set(id, State::Active, NOT_ASKED.to_owned());
+            }
         }
     }
 
@@ -188,7 +193,7 @@ impl<H: Host> Executor<H> {
         self.release(self.journal.open_ids(|entry| matches!(entry.state, State::Reverting(_))));
         let revision = self.journal.head.revision;
         self.restore(restore);
-        self.ask_resolver(&self.journal.open_ids(|entry| entry.detail == STILL_RESOLVES));
+        self.ask_resolver(&self.journal.open_ids(awaits_resolver));
         self.journal.forget();
         if self.journal.wants_checkpoint() || self.journal.head.revision != revision {
             self.save_or_retry_later();
@@ -221,7 +226,7 @@ impl<H: Host> Executor<H> {
             // Files and accounts do not return by accident, so whoever brought them back is not overruled.
             let is_left_alone = matches!(change.action, Action::Quarantine { .. } | Action::DisableUser { .. });
             match found {
-                Ok(true) if self.journal.entry(&id).detail == STILL_RESOLVES => {}
+                Ok(true) if awaits_resolver(self.journal.entry(&id)) => {}
                 Ok(true) if !is_outdated => self.journal.set(&id, State::Active, String::new()),
                 Ok(_) if is_left_alone => {
                     self.journal.set(&id, State::Active, "not in force: it was undone on the host".to_owned());
@@ -279,4 +284,8 @@ impl<H: Host> Executor<H> {
     pub(super) fn save_or_retry_later(&mut self) {
         let _ = self.journal.save(&mut self.host);
     }
+}
+
+fn awaits_resolver(entry: &Entry) -> bool {
+    [STILL_RESOLVES, NOT_ASKED].contains(&entry.detail.as_str())
 }

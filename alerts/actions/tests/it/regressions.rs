@@ -1,6 +1,6 @@
 //! Failures of other response systems, each named after its report.
 
-use vigil_actions::protocol::{EndCause, Protected, Protection};
+use vigil_actions::protocol::{Call, EndCause, Protected, Protection, Reply};
 
 use crate::rig::{Rig, request, settings, signed};
 
@@ -77,4 +77,22 @@ fn no_approvers_means_nobody() {
     let mut settings = settings("automatic", "rate_limit: {actions: 0}");
     settings.approvals.approvers.clear();
     assert_eq!(Rig::new(settings).act("a", "block 192.0.2.7", "abc"), "RateLimit");
+}
+
+#[test]
+fn a_domain_that_the_resolver_was_not_asked_for_says_so_until_it_is() {
+    let mut rig = Rig::new(settings("automatic", ""));
+    let mut submissions = Vec::new();
+    for name in ["a", "b", "c", "d", "e"] {
+        let plan = rig.plan(request(name, &format!("block_domain {name}.example"), 60)).unwrap();
+        submissions.push(signed(&plan, ""));
+    }
+    assert_eq!(rig.submit_all(submissions), ["active"; 5]);
+    let unverified = |rig: &mut Rig| {
+        let Reply::Receipts(receipts) = rig.call(Call::List { after: 0 }) else { panic!("the call was refused") };
+        receipts.iter().filter(|receipt| receipt.detail.contains("not verified yet")).count()
+    };
+    assert_eq!(unverified(&mut rig), 1);
+    rig.wait(20);
+    assert_eq!(unverified(&mut rig), 0);
 }
