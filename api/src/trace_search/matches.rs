@@ -217,6 +217,12 @@ impl<'a> Matches<'a> {
         let recent = TimeRange { from: self.time.from.minus(TRACE_SEARCH_MARGIN), ..self.time };
         let is_root = Filter::field(fields::PARENT_SPAN_ID, FieldTest::Empty);
         let rooted = BTreeSet::from_iter(self.having(ids, &is_root, recent).await?);
+        if self.plan.needs_traces && !rooted.is_empty() {
+            self.reader.gaps.warn([format!(
+                "after {TRACES_LOOKED_UP_MAX} traces, spans that start over an hour before both the range and their root \
+                 were not looked for; narrow the search"
+            )]);
+        }
         let (with_root, others) = ids.iter().copied().partition(|id| rooted.contains(id));
         let since_roots = TimeRange { from: recent.from.minus(TRACE_SEARCH_MARGIN), to: Timestamp::MAX };
         Ok(vec![(since_roots, with_root), (TimeRange::ALL, others)])

@@ -77,7 +77,12 @@ fn a_span_counts_that_starts_long_before_its_root() {
     let spans: Vec<Value> = (1..=600).flat_map(|trace| [span(trace, 1, "checkout"), early(trace)]).collect();
     send(&client, "web", &spans);
     let found = get(&client, SEARCH, &[("q", "{} < {}"), ("from", &EPOCH.to_string()), ("limit", "1000")]);
-    assert_eq!(numbers(&found["traces"], "trace_id").len(), 600);
+    assert_eq!((numbers(&found["traces"], "trace_id").len(), &found["complete"]), (600, &json!(true)));
+
+    let spans: Vec<Value> = (601..=3_000).flat_map(|trace| [span(trace, 1, "checkout"), early(trace)]).collect();
+    send(&client, "web", &spans);
+    let found = get(&client, SEARCH, &[("q", "{} < {} < {}"), ("from", &EPOCH.to_string()), ("limit", "1000")]);
+    assert!(found["warnings"].to_string().contains("were not looked for"), "{found}");
 }
 
 #[test]
