@@ -100,7 +100,9 @@ fn an_erasure_takes_the_certain_copies_and_its_receipt_names_the_other_places() 
     let site = &mut cluster.sites[0];
     site.restart_with_settings("");
     site.wait_equal(json!([]), |site| get(site, "/v1/silences")["silences"].clone());
-    let receipts = String::from_utf8(run(&["privacy", "status", "--url", &site.node().url]).stdout).expect("text");
+    let status = run(&["privacy", "status", "--url", &site.node().url]);
+    assert!(String::from_utf8_lossy(&status.stderr).contains("the history of rules and dashboards"));
+    let receipts = String::from_utf8(status.stdout).expect("text");
     for (kind, count) in [("assets", 2), ("workflows", 1), ("silences", 1)] {
         let line = format!("{kind} that had a value of the filter at the time of the request: {count}");
         assert!(receipts.contains(&line), "{receipts}");

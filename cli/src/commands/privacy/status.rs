@@ -16,6 +16,8 @@ use crate::output::{OutputStyle, Paint, one_line, print_json, relative_time, std
 
 /// A member's search that takes longer may have another cause than the number of its events.
 const USUAL_SEARCH: Duration = Duration::from_secs(60);
+const OUT_OF_REACH: &str = "no erasure reaches the history of rules and dashboards, the hashes in findings and assets, \
+    exports, or what was sent to other systems";
 
 /// Arguments of `vigil privacy status`.
 #[derive(Debug, Args)]
@@ -43,6 +45,7 @@ pub(super) fn run(context: &Context, args: &StatusArgs) -> Result<Exit, Failure>
         print(&erasures, &context.style)?;
         erasures.iter().flat_map(obstacles).for_each(|line| context.style.note(&line));
         erasures.iter().filter_map(kept).for_each(|line| context.style.note(&line));
+        context.style.note(OUT_OF_REACH);
     }
     let late = erasures.iter().any(|erasure| erasure.state == ErasureState::Late);
     Ok(if late { Exit::No } else { Exit::Ok })
