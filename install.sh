@@ -92,6 +92,7 @@ main() {
 
     [ "$(uname -s)" = Linux ] || fail "there are programs only for Linux; build Vigil from source"
     fetch SHA256SUMS
+    [ -n "$pinned" ] || echo "install.sh does not check the signature of SHA256SUMS; unless you have, the checksums reveal only damage." >&2
     if "$models"; then
         unpack_tarball vigil-model-runner_ "$models_pinned"
         runner=$unpacked

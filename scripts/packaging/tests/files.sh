@@ -80,6 +80,7 @@ check_installer() {
     refuses 'nothing was installed' "${install[@]}" --from "$packages" --models --models-sha256 "$sum"
     [ ! -e "$prefix" ] || fail "a refused installation left files"
 
+    prints 'does not check the signature' "${install[@]}" --from "$served"
     prints 'Installed vigil' "${install[@]}" --from "$url" --sha256 "$sum"
     for file in man/man1/vigil.1 man/man1/vigil-query.1 bash-completion/completions/vigil doc/vigil/LICENSE-MIT; do
         [ -s "$prefix/share/$file" ] || fail "share/$file is not installed"
