@@ -119,9 +119,11 @@ impl Incidents {
         }
     }
 
-    /// Whether a case belongs to a known incident, by its id or by an alias.
+    /// Whether a case belongs to a known incident, by its id or by an alias. After a start, only the notifications and
+    /// decisions in the log show that.
     pub fn has_incident_of(&self, case: &Case) -> bool {
-        self.knows(&case.episode.id) || case.episode.aliases.iter().any(|alias| self.knows(alias))
+        let is_known = |id: &IncidentId| self.knows(id) || self.by_incident.contains_key(id);
+        is_known(&case.episode.id) || case.episode.aliases.iter().any(is_known)
     }
 
     /// Whether there is a case with this id.

@@ -3,6 +3,7 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
 use vigil_model::{IncidentId, SilenceId};
+use vigil_respond::limits::SILENCES_MAX;
 use vigil_respond::{
     Action, ActionKind, Case, Decision, IncidentTimeouts, Incidents, NoticeRecord, Recorded, Silence, State, Status,
 };
@@ -233,4 +234,25 @@ fn a_flood_of_actions_displaces_only_its_own_in_any_order() {
     assert_eq!(incidents.flooding_member(), Some(crate::support::node(2)));
     actions.reverse();
     assert!(fold(&actions) == incidents);
+}
+
+#[test]
+fn silences_beyond_the_limit_of_one_node_all_keep_muting() {
+    let mut incidents = Incidents::default();
+    for number in 0..=SILENCES_MAX {
+        let at = START.plus_millis(number as i64);
+        let action = Action { at, by: "a".to_owned(), note: String::new(), kind: ActionKind::Silence(silence(0)) };
+        incidents.act(recorded(1 + (number % 2) as u8, number as u64, action));
+    }
+    assert_eq!(incidents.silences().active(after(100)).len(), SILENCES_MAX + 1);
+    assert!(incidents.silences().is_full(after(100)));
+}
+
+#[test]
+fn a_decision_in_the_log_makes_its_incident_known_before_its_case() {
+    let mut incidents = Incidents::default();
+    let kind = ActionKind::Incident(incident(0), Decision::Acknowledge(None));
+    incidents.act(recorded(1, 0, Action { at: START, by: "a".to_owned(), note: String::new(), kind }));
+    assert!(incidents.has_incident_of(&case("rule", HOSTS[0], START, START)));
+    assert!(!incidents.has_incident_of(&case("rule", HOSTS[1], START, START)));
 }

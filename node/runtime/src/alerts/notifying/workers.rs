@@ -16,6 +16,7 @@ use super::Responder;
 use crate::alerts::context::AlertContext;
 use crate::alerts::detection::{Detected, Detector};
 use crate::alerts::outbox::GATHER;
+use crate::base::clock;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{BlockingWorker, Latch, Next, Outcome, Plan, Signal, run_blocking};
 
@@ -153,6 +154,8 @@ impl Notification {
         let mut detector = detector.unwrap_or_else(|panic| resume_unwind(panic))?;
         // Until the first report, incidents are missing: nothing may be answered or sent.
         detector.round();
+        // The first report has the silences that an absent member explains, too.
+        responder.follow_first_sync(clock::now());
         reports.try_iter().for_each(|first| responder.take_report(first));
         *self.detection.detector.lock() = Some(detector);
         self.detection.started.raise();
