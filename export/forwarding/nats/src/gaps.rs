@@ -174,7 +174,8 @@ impl GapFinder {
             return;
         }
         // The checkpoint may be ahead, since a server that restarts forgets what it has skipped after its last delivery.
-        if self.takes_everything && from.takes_everything {
+        // One that has crashed also forgets deliveries, and then the checkpoint no longer fits its numbers.
+        if self.takes_everything && from.takes_everything && from.reached.delivery <= self.reached.delivery {
             self.reached = from.reached;
         }
         self.unexamined = self.unexamined.min(self.last_unexamined.saturating_sub(from.last_accounted()));

@@ -63,7 +63,7 @@ impl Goal {
     }
 }
 
-/// The version with which a node greets its peers, such as `0.1.0+4`. Unlike in SemVer, the part after `+` counts.
+/// The version with which a node greets its peers, such as `0.2.0+4`. Unlike in SemVer, the part after `+` counts.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Release {
     numbers: [u64; 3],
