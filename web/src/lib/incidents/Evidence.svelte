@@ -62,11 +62,6 @@
   <Loaded resource={events}>
     {#snippet children(all)}
       <EventLines {rows} {query} />
-      {#if rule.data?.query && !filter}
-        <p class="note">
-          The rule's filter is too long for a link, so Search also shows events that it does not match.
-        </p>
-      {/if}
       {#if all.length === 0}
         <p class="note">The incident names no events. Rules that detect missing events have none to show.</p>
       {:else if rows.length < all.length}
