@@ -313,9 +313,22 @@ fn a_release_that_knows_only_the_ring_keeps_its_share_while_others_move() {
 
 #[test]
 fn an_edge_node_drops_nothing_before_it_has_the_copies_that_the_rule_asks_for() {
+    an_edge_node_waits_for_two_copies_after(|cluster| cluster.place("logs", 2));
+}
+
+#[test]
+fn an_edge_node_drops_nothing_under_a_legal_hold_before_two_members_have_it() {
+    an_edge_node_waits_for_two_copies_after(|cluster| {
+        let hold = json!({"name": "case-7", "filter": "case:held"});
+        assert_eq!(cluster.sites[2].post("/v1/privacy/holds", &hold.to_string()).0, 200);
+        cluster.wait_in_step();
+    });
+}
+
+fn an_edge_node_waits_for_two_copies_after(require_them: impl FnOnce(&Cluster)) {
     let settings = format!("profile: edge\nstorage: {{max_disk: {}}}\nindex: {{memory: 16MiB}}", edge::MAX);
     let mut cluster = Cluster::with_settings(&[("a", ""), ("b", ""), ("edge", &settings)]);
-    cluster.place("logs", 2);
+    require_them(&cluster);
     cluster.sites[1].stop();
     add_ballast(&cluster.sites[2]);
     let edge_site = &cluster.sites[2];
