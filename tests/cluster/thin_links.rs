@@ -92,6 +92,26 @@ fn catching_up_at_the_lowest_bandwidth_sends_everything_once() {
 }
 
 #[test]
+fn large_events_on_a_slow_link_do_not_make_their_sender_look_offline() {
+    const EVENTS: u8 = 6;
+    let cluster = Cluster::with_settings(&[("hub", ""), ("edge", "profile: edge\npeers: {bandwidth: 16KiB}")]);
+    cluster.wait_same_headers();
+    let [hub, edge] = &cluster.sites[..] else { unreachable!() };
+    let line = |event: u8| {
+        let hashes = (0..1_000_u16).map(|n| vigil_model::Hash::of("blob", &[&[event], &n.to_le_bytes()[..]].concat()));
+        format!("{{\"blob\":\"{}\"}}\n", hashes.map(|hash| hash.to_string()).collect::<String>())
+    };
+    for events in [0..EVENTS / 2, EVENTS / 2..EVENTS] {
+        edge.client().ingest(&events.map(line).collect::<String>());
+    }
+    hub.wait("they arrive", |hub| {
+        let edge = hub.peer("edge").expect("a peer");
+        assert_ne!(edge["state"], "offline", "{edge}");
+        stored_events(hub) >= u64::from(EVENTS)
+    });
+}
+
+#[test]
 fn earlier_releases_catch_up_with_an_edge_node_and_follow_it() {
     if !releases_are_available() {
         return;

@@ -31,6 +31,11 @@ impl Limiter {
         self.rate.and_then(|rate| usize::try_from(rate.div_ceil(TURNS_PER_SECOND)).ok()).unwrap_or(usize::MAX)
     }
 
+    /// Returns how many bytes take half a second. After a larger write, the peer would hear nothing for too long.
+    pub(crate) fn batch_bytes(&self) -> usize {
+        self.turn_bytes().saturating_mul(TURNS_PER_SECOND as usize / 2)
+    }
+
     /// Waits until `bytes` may be sent.
     pub(crate) async fn pass(&self, bytes: usize) {
         let Some(rate) = self.rate else { return };

@@ -179,7 +179,8 @@ enum WriteError {
 
 /// Writes queued frames, and the goodbye when the link ends.
 async fn write(shared: &Shared, link: &OpenLink, writer: &mut FrameWriter) -> Result<Ending, WriteError> {
-    while let Some(batch) = link.queue.take(BATCH_BYTES).await {
+    let batch_bytes = BATCH_BYTES.min(shared.limiter.batch_bytes());
+    while let Some(batch) = link.queue.take(batch_bytes).await {
         for waiting in &batch {
             writer.add_outgoing(&waiting.frame)?;
         }

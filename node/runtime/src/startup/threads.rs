@@ -280,6 +280,10 @@ fn config(settings: &Settings, interest: Interest) -> vigil_node::Config {
         // A pulled block has a stream of its own, and so no history to be compressed against.
         base.eager_bytes = vigil_gossip::limits::LINK_EAGER_BYTES_MAX;
     }
+    if let Some(bytes_per_second) = settings.peers.bandwidth {
+        // A peer hears nothing else while an announcement is under way, and soon takes this node for offline.
+        base.eager_bytes = base.eager_bytes.min(usize::try_from(bytes_per_second).unwrap_or(usize::MAX));
+    }
     let gossip = vigil_gossip::Config { interest, version, gossipsub, ..base };
     let sync = match settings.storage.sync {
         Sync::Always => vigil_node::Sync::Always,
