@@ -349,6 +349,7 @@ fn mistakes_in_the_settings_are_named() {
     subscriptions:
       a/b: {channels: System}
       both: {channels: System, query: '<QueryList/>'}
+      text: {channels: 'Security, System'}
       bare: {query: '*[System]'}
       open: {query: '<QueryList><Query><Select>*</Query></QueryList>'}
   none: {input: wef}
@@ -363,6 +364,7 @@ fn mistakes_in_the_settings_are_named() {
         "`format`",
         "subscription `a/b`: a name has",
         "subscription `both`: give either",
+        "subscription `text`: `channels`: put a list in brackets, as in [Security, System]",
         "subscription `bare`: `query`: expected one <QueryList>",
         "subscription `open`: `query`: it is not well-formed XML",
         "source `none`: `subscriptions` is missing",

@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rustls::{AlertDescription, CertificateError};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
@@ -114,9 +115,24 @@ async fn connect(mut stream: TcpStream, peer: SocketAddr, transport: Transport, 
         Ok(Ok(stream)) => serve_connection(stream, peer, job).await,
         Ok(Err(error)) => {
             tracing::debug!(%error, "the TLS handshake failed");
-            job.note(&format!("no TLS with {}: {error}", peer.ip()));
+            let hint = likely_cause(&error).map(|cause| format!("; {cause}")).unwrap_or_default();
+            job.note(&format!("no TLS with {}: {error}{hint}", peer.ip()));
         }
         Err(_) => job.note(&format!("no TLS with {}: it took longer than {HANDSHAKE_SECONDS} s", peer.ip())),
+    }
+}
+
+/// Explains the failures of a handshake that follow from a mistake in setting up a sender.
+fn likely_cause(error: &std::io::Error) -> Option<&'static str> {
+    match error.get_ref()?.downcast_ref::<rustls::Error>()? {
+        rustls::Error::InvalidMessage(_) => Some("the sender may not be using TLS"),
+        rustls::Error::AlertReceived(AlertDescription::UnknownCA | AlertDescription::BadCertificate) => {
+            Some("the sender does not trust `tls_cert`, or expects another name in it")
+        }
+        rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::Other(_)) => {
+            Some("the sender needs a certificate of X.509 version 3 that an authority in `client_ca` has issued")
+        }
+        _ => None,
     }
 }
 

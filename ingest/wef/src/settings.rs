@@ -120,6 +120,10 @@ impl Subscription {
         if channels.len() > CHANNELS_MAX {
             options.fault(entry.at, format_args!("{} channels are more than {CHANNELS_MAX}", channels.len()));
         }
+        // Windows skips a channel that it does not know without a word.
+        if let Some(channel) = channels.iter().find(|channel| channel.contains(',')) {
+            options.fault(entry.at, format_args!("`channels`: put a list in brackets, as in [{channel}]"));
+        }
         let query = match (channels.as_slice(), options.text("xpath"), options.text("query")) {
             ([_, ..], xpath, None) => query_list(&channels, xpath.map_or("*", |(_, xpath)| xpath)),
             ([], None, Some((at, query))) => {

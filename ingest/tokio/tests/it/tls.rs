@@ -80,7 +80,8 @@ async fn ten_thousand_lines_arrive() {
     let mut plain = TcpStream::connect(at.address()).await.expect("it listens");
     plain.write_all(b"<13>no TLS at all\n").await.expect("it reads");
     until(|| at.counted().problem.is_some(), || format!("{:?}", at.counted())).await;
-    assert!(at.counted().problem.expect("just seen").reason.starts_with("no TLS with 127.0.0.1"));
+    let reason = at.counted().problem.expect("just seen").reason;
+    assert!(reason.starts_with("no TLS with 127.0.0.1") && reason.ends_with("may not be using TLS"), "{reason}");
     at.stop().await;
 }
 
