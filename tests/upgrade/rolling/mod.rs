@@ -136,7 +136,7 @@ fn a_restart_spares_the_last_copy_and_an_offline_member_follows_later() {
     systemctl("stop", "site-a");
     hosts.wait_offline(&["site-a"]);
     let last_holder = format!("fleet restart {other_holder} -y --within 1s");
-    hosts.vigil(&last_holder).ends(1, "no other member has a complete and reachable copy of the logs");
+    hosts.vigil(&last_holder).ends(1, "no other healthy member has a complete and reachable copy of the logs");
     assert_eq!(hosts.asked().delete("/v1/placement/logs").0, 200);
 
     systemctl("stop", "site-b");

@@ -40,7 +40,7 @@ pub(super) enum Obstacle {
     Unconfirmed(String),
     #[error("{member} was restarted lately, and {unfit}")]
     OnProbation { member: String, unfit: Unfit },
-    #[error("no other member has a complete and reachable copy of the {class} of {author}")]
+    #[error("no other healthy member has a complete and reachable copy of the {class} of {author}")]
     LastHolder { class: String, author: String },
     #[error("no other member that keeps all events is healthy and in sync")]
     LastFullCopy,
@@ -59,7 +59,11 @@ impl Obstacle {
             Obstacle::Unconfirmed(member) | Obstacle::OnProbation { member, .. } => {
                 format!("repair {member}, or pass `--skip {member}`")
             }
-            Obstacle::LastHolder { .. } => "`vigil placement` shows which holder must return or catch up".to_owned(),
+            Obstacle::LastHolder { .. } => {
+                "`vigil placement` shows which holder must return or catch up, and `vigil fleet` which has a failure, such \
+                 as a full disk"
+                    .to_owned()
+            }
             Obstacle::LastFullCopy | Obstacle::OnlyCopy(_) => {
                 "bring back or add a member that keeps everything, or restart this one by hand".to_owned()
             }
