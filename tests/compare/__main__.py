@@ -69,7 +69,7 @@ def main() -> int:
             print("\nwrk is not installed, so requests were not measured")
         elif "requests" in options.parts:
             with both("requests") as servers:
-                measure_requests(servers, options.work)
+                measure_requests(servers)
     return 0 if all_agree else 1
 
 

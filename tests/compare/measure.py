@@ -1,8 +1,6 @@
 """The measurements. Each prints rows of a Markdown table."""
 
-import json
 import statistics
-import subprocess
 import time
 import urllib.parse
 from collections.abc import Iterable
@@ -11,6 +9,7 @@ from pathlib import Path
 
 from data_sets import DataSet, bodies
 from events import RARE_WORD
+from load import HEADING, Load, create_tokens
 from queries import Query, agree, logsql
 from servers import Server, Servers
 
@@ -101,57 +100,17 @@ def measure_restart(servers: Servers, size: int) -> None:
     line("disk after a start, % of raw", (100 * server.disk_bytes() / size for server in servers))
 
 
-WRK_SCRIPT = """
-local tokens, body, requests, n = {%s}, %s, {}, 0
-function init()
-  for i, token in ipairs(tokens) do
-    local headers = {Authorization = "Bearer " .. token, ["Content-Type"] = "application/stream+json"}
-    requests[i] = wrk.format(body and "POST" or "GET", nil, headers, body)
-  end
-end
-function request() n = n %% #requests + 1; return requests[n] end
-function done(summary, latency)
-  print("result", summary.requests, summary.errors.status, summary.duration / 1e6, latency:percentile(95) / 1e3)
-end
-"""
-
-
-def measure_requests(servers: Servers, work: Path) -> None:
+def measure_requests(servers: Servers) -> None:
     """Small requests on 64 connections for ten seconds. Vigil checks a token; VictoriaLogs checks nothing."""
     vigil, victoria = servers
-    create = [vigil.program, "token", "create", "--url", f"http://127.0.0.1:{vigil.port}", "--role", "admin"]
-    tokens = [subprocess.check_output([*create, "-q", "first"], text=True).strip()]
-    (work / "token").write_text(tokens[0])
-    tokens += [
-        subprocess.check_output([*create, "-q", "--token-file", work / "token", name], text=True).strip()
-        for name in ("second", "third", "fourth")
-    ]
-    event = '[[{"service":"checkout","level":"info","message":"order 8123 moved to state confirmed"}\n]]'
+    tokens = create_tokens(vigil, 4)
+    event = '{"service":"checkout","level":"info","message":"order 8123 moved to state confirmed"}\n'
     search = "/select/logsql/query?query=" + urllib.parse.quote(f"{RARE_WORD} | limit 1")
     ingest = "/insert/jsonline?_msg_field=message&_stream_fields=service"
-    print("\n| requests | answered per s | refused | p95, ms | answered per CPU-second |\n|---|--:|--:|--:|--:|")
-    for name, server, path, used, body in [
-        ("Vigil, list dashboards, one token", vigil, "/v1/dashboards", tokens[:1], "nil"),
-        ("Vigil, list dashboards, four tokens", vigil, "/v1/dashboards", tokens, "nil"),
-        ("Vigil, search in an empty store", vigil, search, tokens, "nil"),
-        ("VictoriaLogs, search in an empty store", victoria, search, tokens, "nil"),
-        ("Vigil, one event, synced", vigil, ingest, tokens, event),
-        ("VictoriaLogs, one event, not synced", victoria, ingest, tokens, event),
-    ]:
-        script = work / "wrk.lua"
-        script.write_text(WRK_SCRIPT % (",".join(map(json.dumps, used)), body))
-        time.sleep(3)  # Vigil's rate limits fill up again.
-        before = server.cpu()
-        output = subprocess.run(
-            ["wrk", "-t1", "-c64", "-d10s", "-s", script, f"http://127.0.0.1:{server.port}{path}"],
-            capture_output=True,
-            text=True,
-            check=True,
-        ).stdout
-        total, refused, seconds, p95 = map(float, output.split("result")[1].split())
-        answered = total - refused
-        print(
-            f"| {name} | {answered / seconds:,.0f} | {refused / total:.0%} | {p95:.1f} "
-            f"| {answered / (server.cpu() - before):,.0f} |",
-            flush=True,
-        )
+    print(HEADING)
+    Load(["/v1/dashboards"], tokens[:1]).measure("Vigil, list dashboards, one token", vigil)
+    Load(["/v1/dashboards"], tokens).measure("Vigil, list dashboards, four tokens", vigil)
+    Load([search], tokens).measure("Vigil, search in an empty store", vigil)
+    Load([search], tokens).measure("VictoriaLogs, search in an empty store", victoria)
+    Load([ingest], tokens, event).measure("Vigil, one event, synced", vigil)
+    Load([ingest], tokens, event).measure("VictoriaLogs, one event, not synced", victoria)
