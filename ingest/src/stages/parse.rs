@@ -5,7 +5,6 @@
 //! unchanged and the reason goes in `parse_error`. For JSON this is reported only if the text starts with a brace,
 //! because logs with only some JSON lines are common.
 
-use std::collections::BTreeSet;
 use std::sync::Mutex;
 
 use vigil_model::limits::{FIELD_NAME_BYTES_MAX, RECORD_BYTES_MAX, RECORD_FIELDS_MAX};
@@ -66,7 +65,8 @@ fn make(node: &Node, making: &mut StageContext<'_>) -> Option<Box<dyn Stage>> {
     }
     let prefix = prefix.map(|(_, prefix)| prefix.to_owned()).unwrap_or_default();
     let mut fields = Fields::default();
-    fields.duplicates = Some(Vec::new());
+    // A line parser keeps one value for each name. Those of plain JSON all reach `put`, which finds them free names.
+    fields.duplicates = parser.is_some().then(Vec::new);
     let inner = Mutex::new(Inner { parser, fields });
     Some(Box::new(Parse { field, prefix, format, remove, inner }))
 }
@@ -112,14 +112,6 @@ impl Inner {
         self.fields.builder.settle();
         Ok(time)
     }
-
-    /// Drops the earlier values of repeated keys, which a later stage could not remove by name. Returns one such key.
-    fn drop_earlier_values(&mut self) -> Option<String> {
-        let duplicates = self.fields.duplicates.as_ref().filter(|duplicates| !duplicates.is_empty())?;
-        let copies: BTreeSet<&[u8]> = duplicates.iter().map(|(_, copy)| copy.as_bytes()).collect();
-        self.fields.builder.remove_where(|name| copies.contains(name));
-        duplicates.first().map(|(key, _)| key.clone())
-    }
 }
 
 impl Stage for Parse {
@@ -136,11 +128,7 @@ impl Stage for Parse {
         match inner.read(&text, event.now) {
             Ok(_) if !self.fits(&inner.fields.builder, event) => self.set_error("the event would be too large", event),
             Ok(time) => {
-                let repeated = inner.drop_earlier_values();
                 self.put(&inner.fields.builder, event);
-                if let Some(key) = repeated {
-                    self.set_error(&format!("`{key}` is repeated, and only its last value became a field"), event);
-                }
                 if let Some(time) = time
                     && event.time_assumed
                 {
@@ -230,11 +218,13 @@ mod tests {
     }
 
     #[test]
-    fn a_repeated_key_is_reported() {
-        let event = r#"{"message":"{\"user\":\"al\",\"user\":\"bo\"}"}"#;
-        let output = applied(&*stage("parse", "{format: json, remove: true}"), event);
-        assert!(output.contains("user=\"bo\"") && output.contains("`user` is repeated"), "{output}");
-        assert!(!output.contains("user_2"), "{output}");
+    fn every_value_of_a_repeated_key_becomes_a_field() {
+        let object = r#"{"message":"m","user":"al","user":"bo"}"#;
+        for (format, header) in [("json", ""), ("syslog", "<14>Aug  1 12:00:00 web app[1]: ")] {
+            let event = serde_json::json!({ "message": format!("{header}{object}") }).to_string();
+            let output = applied(&*stage("parse", &format!("{{format: {format}, remove: true}}")), &event);
+            assert!(output.contains("=\"al\"") && output.contains("=\"bo\""), "{output}");
+        }
     }
 
     #[test]
