@@ -321,7 +321,7 @@ fn an_edge_node_drops_nothing_under_a_legal_hold_before_two_members_have_it() {
     an_edge_node_waits_for_two_copies_after(|cluster| {
         let hold = json!({"name": "case-7", "filter": "case:held"});
         assert_eq!(cluster.sites[2].post("/v1/privacy/holds", &hold.to_string()).0, 200);
-        cluster.wait_in_step();
+        cluster.wait_same_headers();
     });
 }
 
