@@ -51,6 +51,7 @@ class Channel:
         self._memory_bytes = 0
         self._held = 0
         self._behind = False
+        self._left_in_spool = False
         self._writer = BackgroundWriter(self._step)
         self._retry_pause = 0.0
         self._retry_at = -math.inf
@@ -95,6 +96,7 @@ class Channel:
         except OSError as error:
             self._diagnostics.error(f"cannot write the spool {self.spool.directory}; events wait in memory", error)
             return False
+        self._left_in_spool = True
         return True
 
     def _hold(self, batch: list[SealedEvent]) -> None:
@@ -160,7 +162,7 @@ class Channel:
         try:
             return not self.spool.is_empty()
         except OSError:
-            return False  # Nothing can have been written there; appending reports the problem.
+            return False  # Appending reports the problem, and so does `_deliver` if events are left there.
 
     def _deliver(self) -> None:
         with self._lock:
@@ -177,6 +179,8 @@ class Channel:
             self._deliver_from_memory()
         with self._lock:
             self._behind = bool(self._memory) or self.has_spooled()
+            # If the spool has become unreadable, this raises, so that its events do not count as delivered.
+            self._left_in_spool = self._left_in_spool and not self.spool.is_empty()
             if self.error is earlier_error:  # A direct write may have failed meanwhile.
                 self.error = None
 
@@ -192,6 +196,7 @@ class Channel:
             except PartialWriteError as error:
                 if error.written or len(batch) < loaded:
                     self.spool.rewrite(segment, [event.line for event in batch[error.written :]])
+                    self._count_damaged(damaged)
                 self.spool.end_delivery()
                 raise
             except RejectedError as error:
@@ -201,8 +206,12 @@ class Channel:
             else:
                 segment.unlink()
             self.spool.end_delivery()
-            if damaged:
-                self._diagnostics.error(f"skipped incomplete lines in {self.spool.directory}", lost=damaged)
+            self._count_damaged(damaged)
+
+    def _count_damaged(self, lines: int) -> None:
+        """Count the damaged lines of a segment, once it has been deleted or rewritten without them."""
+        if lines:
+            self._diagnostics.error(f"skipped incomplete lines in {self.spool.directory}", lost=lines)
 
     def _deliver_from_memory(self) -> None:
         batch = self._memory[0]
