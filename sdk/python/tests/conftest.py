@@ -5,6 +5,7 @@ import os
 import pytest
 from hypothesis import HealthCheck, settings
 
+import clouds
 import servers
 from support import Node, Server
 from vigil import AuditEngine, set_actor, set_default_engine
@@ -56,6 +57,19 @@ def mariadb():
 @pytest.fixture(scope="session")
 def s3():
     yield from servers.running(servers.S3)
+
+
+@pytest.fixture
+def azure():
+    yield from clouds.serving(clouds.Azure)
+
+
+@pytest.fixture
+def gcs(monkeypatch):
+    monkeypatch.setattr("google.auth.default", lambda *_, **__: pytest.fail("looked for default credentials"))
+    # Otherwise a thread of the client asks for the bucket's location, and goes on asking after the test.
+    monkeypatch.setenv("DISABLE_GCS_PYTHON_CLIENT_OTEL_BUCKET_METADATA", "true")
+    yield from clouds.serving(clouds.Gcs)
 
 
 @pytest.fixture

@@ -1,4 +1,4 @@
-"""Object storage, against a real S3 server, and through a proxy that makes it misbehave."""
+"""Object storage, against a real S3 server behind a proxy that makes it misbehave, and stand-ins for other clouds."""
 
 from __future__ import annotations
 
@@ -9,18 +9,20 @@ import subprocess
 import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 from typing import Any, Callable, Iterator
 
 import pytest
 
+from clouds import CUT_OFF, Cloud
 from servers import S3
 from support import NEVER_BY_TIME, TIMEOUT, make_engine, operations
 from vigil import AuditEngine, ComplianceError, StorageError, verify
 from vigil.compliance import gdpr
 from vigil.core.writer import observers
 from vigil.storage.base import SealedEvent
-
-CUT_OFF = 0
+from vigil.storage.object_stores import ObjectStore, create_store
+from vigil.utils.config import load_config
 
 
 class Proxy(ThreadingHTTPServer):
@@ -65,6 +67,85 @@ def proxy(s3: S3) -> Iterator[Proxy]:
         threading.Thread(target=proxy.serve_forever, args=(0.01,)).start()
         yield proxy
         proxy.shutdown()
+
+
+@pytest.fixture(params=["proxy", "azure", "gcs"], ids=["s3", "azure", "gcs"])
+def cloud(request: pytest.FixtureRequest) -> Proxy | Cloud:
+    return request.getfixturevalue(request.param)
+
+
+@pytest.fixture
+def store(cloud: Proxy | Cloud) -> ObjectStore:
+    (settings,) = load_config(config={"storage": {"backends": [cloud.backend]}}).backends
+    return create_store(settings)
+
+
+@pytest.fixture
+def key(tmp_path: Path) -> str:
+    """A name of its own for each test, because they share the S3 bucket."""
+    return f"{tmp_path.name}/é +1"
+
+
+def test_create_does_not_overwrite(store: ObjectStore, key: str) -> None:
+    store.create(key, b"first\r\n\xff")
+    store.create(key, b"second")
+    assert store.get(key).data == b"first\r\n\xff"
+
+
+def test_replace_fails_on_a_changed_or_deleted_object(store: ObjectStore, key: str) -> None:
+    store.create(key, b"first")
+    first = store.get(key)
+    assert store.replace(key, b"second", first.version)
+    assert not store.replace(key, b"stale", first.version)
+    second = store.get(key)
+    assert second.data == b"second"
+    store.delete(key)
+    assert not store.replace(key, b"restored", second.version)
+    assert store.get(key) is None
+
+
+def test_missing_object_is_no_error(store: ObjectStore, key: str) -> None:
+    store.delete(key)
+    assert (store.get(key), store.keys(key)) == (None, [])
+
+
+def test_listing_has_all_keys_with_the_prefix(store: ObjectStore, key: str) -> None:
+    keys = [f"{key}/{number}/object" for number in range(5)]  # The stand-ins need three pages for them.
+    for name in (*keys, f"{key}-other"):
+        store.create(name, b"data")
+    assert store.keys(f"{key}/") == keys
+
+
+@pytest.mark.parametrize("status", [403, 500])
+def test_failure_is_not_taken_for_an_answer(
+    cloud: Proxy | Cloud, store: ObjectStore, key: str, status: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("vigil.storage.object_stores._READ_PAUSES_SECONDS", (0,))
+    store.create(key, b"data")
+    version = store.get(key).version
+    cloud.interfere = lambda request: status
+    for operation in (
+        lambda: store.create(f"{key}-new", b"new"),
+        lambda: store.replace(key, b"new", version),
+        lambda: store.get(key),
+        lambda: store.delete(key),
+        lambda: store.keys(key),
+    ):
+        with pytest.raises(Exception) as raised:  # noqa: PT011 (each client has its own classes)
+            operation()
+        assert store._status(raised.value) == status
+
+
+def test_conflict_other_than_an_existing_object_fails_an_upload(
+    cloud: Proxy | Cloud, store: ObjectStore, key: str
+) -> None:
+    cloud.interfere = lambda request: 409
+    with pytest.raises(Exception, match=r"409|Conflict"):
+        store.create(key, b"data")
+
+
+def test_destination_has_no_credentials(store: ObjectStore) -> None:
+    assert (store.destination.endswith("/audit"), "test-secret" in store.destination) == (True, False)
 
 
 def engine_with(backend: dict[str, Any], *actors: str) -> AuditEngine:
@@ -158,10 +239,10 @@ def test_erasure_without_versioning_needs_no_right_to_list_versions(proxy: Proxy
 
 
 @pytest.mark.parametrize("fault", [503, CUT_OFF])
-def test_reads_are_retried(proxy: Proxy, fault: int) -> None:
-    engine_with(proxy.backend, "ann")
+def test_reads_are_retried(cloud: Proxy | Cloud, fault: int) -> None:
+    engine_with(cloud.backend, "ann")
     failed: set[str] = set()
-    proxy.interfere = lambda request: None if request.path in failed else failed.add(request.path) or fault
+    cloud.interfere = lambda request: None if request.path in failed else failed.add(request.path) or fault
     assert (operations(), len(failed)) == (["ann"], 2)
 
 

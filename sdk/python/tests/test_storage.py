@@ -46,11 +46,13 @@ LOCAL = {
 EXTERNAL = {f"external{n}": entry for n, entry in enumerate(json.loads(os.environ.get("VIGIL_TEST_BACKENDS", "[]")))}
 
 
-@pytest.fixture(params=[*LOCAL, "postgresql", "mariadb", "s3", *EXTERNAL])
+@pytest.fixture(params=[*LOCAL, "postgresql", "mariadb", "s3", "azure", "gcs", *EXTERNAL])
 def backend(request):
     if request.param in (*LOCAL, *EXTERNAL):
         return {**LOCAL, **EXTERNAL}[request.param]
     server = request.getfixturevalue(request.param)
+    if request.param in ("azure", "gcs"):
+        return server.backend
     return server.backend() if request.param == "s3" else server.backend(server.new_database())
 
 
