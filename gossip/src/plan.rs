@@ -21,6 +21,8 @@ const BURST_BLOCKS: u64 = 16;
 const NEAR_BLOCK_BYTES: u64 = 64 * 1024;
 /// Number of blocks that one pull may request even if that takes more than half of the remaining capacity.
 const SHARE_BLOCKS: u64 = 32;
+/// While more headers are on their way, bodies wait until this many can be pulled at once, and so compressed together.
+const BATCH_BLOCKS: u64 = 32;
 /// Maximum number of logs examined for one pull. The scan resumes from there next time.
 const LOGS_EXAMINED_MAX: usize = 128;
 
@@ -173,9 +175,18 @@ impl Gossip {
         let followed = self.accepts(&log.node).common(peer.follows(&log.node));
         let first = [followed.common(ClassSet::ALWAYS), followed.without(ClassSet::ALWAYS)];
         let (seqs, classes) = first.into_iter().find_map(|classes| self.backfill(held, holding, classes))?;
+        let is_data = classes.common(ClassSet::ALWAYS).is_empty();
+        if is_data && self.awaits_headers(held) && held.blocks() - seqs.start < BATCH_BLOCKS {
+            return None;
+        }
         let until = seqs.end.min(seqs.start + self.works.chunk(log));
         let bytes = ((until - seqs.start) * 2 * NEAR_BLOCK_BYTES).min(PULL_BYTES_MAX as u64) as u32;
         Some(Pull { log: *log, from: seqs.start, until, part: Part::Bodies, classes, bytes })
+    }
+
+    /// Whether further headers of a log are requested, or received but not yet durable.
+    fn awaits_headers(&self, held: &Held) -> bool {
+        self.works.is_pulling_headers(&held.log) || self.works.reached(&held.log) > held.stored()
     }
 
     /// Returns the lowest range of seqs whose bodies are missing, not in flight and held by the peer, and the subset of

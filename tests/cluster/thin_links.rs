@@ -35,7 +35,8 @@ fn received_bytes(site: &Site, from: &str) -> u64 {
     site.peer(from).expect("a peer")["received_bytes"].as_u64().expect("a number")
 }
 
-fn assert_is_a_tenth(received: u64, json_bytes: u64) {
+fn assert_received_a_tenth(site: &Site, from: &str, json_bytes: u64) {
+    let received = received_bytes(site, from);
     assert!((1..json_bytes / 10).contains(&received), "{received} bytes for {json_bytes}");
 }
 
@@ -46,7 +47,7 @@ fn an_edge_node_sends_less_than_a_tenth_of_small_blocks() {
     let [hub, edge] = &cluster.sites[..] else { unreachable!() };
     // A hub that fell behind would pull the blocks instead.
     let json_bytes = send_small_blocks(edge, |sent| hub.wait("the block arrives", |hub| stored_events(hub) >= sent));
-    assert_is_a_tenth(received_bytes(hub, "edge"), json_bytes);
+    assert_received_a_tenth(hub, "edge", json_bytes);
     cluster.same_rows(ALL_EVENTS);
 }
 
@@ -55,15 +56,10 @@ fn catching_up_takes_less_than_a_tenth_and_keeps_an_erasure() {
     let mut cluster = Cluster::with_settings(&[("hub", "")]);
     let json_bytes = send_small_blocks(&cluster.sites[0], |_| ());
     erase(&cluster.sites[0], 250);
-    // The headers come first. A body that is pulled while they are being stored travels alone, and in a backlog this
-    // short, the speed of the disk would decide how many do.
-    cluster.join_with_settings("late", "peers: {classes: none}");
-    cluster.wait_same_headers();
-    let header_bytes = received_bytes(&cluster.sites[1], "hub");
-    cluster.sites[1].restart_with_settings("");
+    cluster.join_with_settings("late", "");
     cluster.wait_in_step();
-    cluster.sites[1].wait("the bodies arrive", |late| late.client().count("n:*") == EVENTS - 1);
-    assert_is_a_tenth(header_bytes + received_bytes(&cluster.sites[1], "hub"), json_bytes);
+    assert_eq!(cluster.sites[1].client().count("n:*"), EVENTS - 1);
+    assert_received_a_tenth(&cluster.sites[1], "hub", json_bytes);
     cluster.same_rows(ALL_EVENTS);
 }
 

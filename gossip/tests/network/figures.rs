@@ -47,6 +47,17 @@ fn after_long_absence_one_round_trip_and_15_kb_come_before_the_data() {
     println!("{bytes} bytes before data, {:?} in all, {} ms", world.traffic, world.now - start);
 }
 
+#[test]
+fn bodies_are_pulled_in_batches_while_their_headers_are_being_stored() {
+    let mut world = World::new(2);
+    world.between_writes = 30;
+    (0..500).for_each(|_| world.write(0, LOGS, 300));
+    world.mesh();
+    world.run(60_000);
+    assert_eq!(world.converged(), Ok(()));
+    assert!(world.traffic.pulls <= 25, "{:?}", world.traffic);
+}
+
 /// Two machines that hold 1,000 logs of 100 nodes, ten epochs each, nine of them closed.
 fn restarted(differing: usize) -> World {
     let mut world = World::new(2);

@@ -5,6 +5,7 @@ mod deliver;
 mod machine;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use vigil_gossip::limits::{LINK_CREDIT_BYTES_MAX, LINK_PULLS_MAX, LINK_QUEUE_BYTES_MAX, LINK_SERVES_MAX};
 use vigil_gossip::{Bound, Config, End, Event, Interest, Link, Message, Part, Pull, PullId, ServeId};
@@ -64,6 +65,8 @@ pub(crate) struct World {
     ends: BTreeMap<LogId, (LogId, usize)>,
     pub(crate) latency: u64,
     pub(crate) disk: u64,
+    /// The least time between two durable writes of a machine. With 0, those that wait become durable together.
+    pub(crate) between_writes: u64,
     pub(crate) traffic: Traffic,
     /// Blocked links, on which queued data is never sent.
     pub(crate) stuck: Vec<Link>,
@@ -106,6 +109,7 @@ impl World {
             ends: BTreeMap::new(),
             latency: 10,
             disk: 3,
+            between_writes: 0,
             traffic: Traffic::default(),
             stuck: Vec::new(),
             first_pull: None,
@@ -298,7 +302,9 @@ impl World {
             for (log, model) in &machine.store.0 {
                 let follows = machine.interest.follows(&machine.me, &log.node);
                 let view = model.view();
-                let lacks = follows.iter().find(|class| !view.missing[usize::from(class.number())].is_empty());
+                // Nobody fetches the bodies of blocks after a fork.
+                let counts = |seqs: &Range<u64>| seqs.start < model.bound.blocks();
+                let lacks = follows.iter().find(|class| view.missing[usize::from(class.number())].iter().any(counts));
                 if let Some(class) = lacks {
                     let peers = machine.gossip.status(self.now);
                     let peers: Vec<_> = peers.iter().map(|view| (view.peer, view.progress, view.behind)).collect();

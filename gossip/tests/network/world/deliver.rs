@@ -192,7 +192,7 @@ impl World {
     }
 
     fn write_down(&mut self, at: usize, block: Block, came: ClassSet, from: NodeId, backfill: bool) {
-        let done = (self.now + self.disk).max(self.machines[at].disk_busy);
+        let done = (self.now + self.disk).max(self.machines[at].disk_busy + self.between_writes);
         self.machines[at].disk_busy = done;
         self.after(done - self.now, Due::Durable { at, block, came, from, backfill });
     }
