@@ -88,7 +88,7 @@ fn results_are_exact_while_a_partition_is_rebuilt() {
     check(&node, EVENTS + 1_200);
     assert!(partition_of_the_second_day(&data).is_dir());
     let printed = node.printed();
-    assert!(printed.contains("the index is whole again"), "{printed}");
+    assert!(printed.contains("rebuilding it") || printed.contains("will be rebuilt"), "{printed}");
     assert_eq!(node.stop().code, Some(0));
 
     let node = NodeProcess::start(&data);

@@ -30,6 +30,9 @@ pub(crate) struct Opened {
 impl Opening<'_> {
     pub(crate) fn run(&self) -> Result<Opened, IndexError> {
         let mut progress = Progress::read(self.root);
+        if progress.partitions.iter().any(|id| matches!(id.dir(self.root).try_exists(), Ok(false))) {
+            tracing::warn!("index partitions are missing and will be rebuilt from the log");
+        }
         let mut partitions = self.partitions(progress.from.min(self.options.log_local_seq))?;
         let seen = partitions.values().map(|partition| partition.committed).fold(progress.local_seq, u64::max);
         let ahead = (seen > self.options.log_local_seq).then_some(seen);
@@ -51,9 +54,6 @@ impl Opening<'_> {
     ) -> Result<(), IndexError> {
         let listed = progress.partitions.iter().chain(&progress.lost);
         let gone: Vec<PartitionId> = listed.copied().filter(|id| !partitions.contains_key(id)).collect();
-        if gone.iter().any(|id| progress.partitions.contains(id)) {
-            tracing::warn!("index partitions are missing and will be rebuilt from the log");
-        }
         for id in progress.lost.iter().chain(&gone) {
             partitions.entry(*id).or_default().lacking = true;
         }
@@ -117,6 +117,7 @@ pub(crate) fn log_unusable(partition: PartitionId, why: &Unusable) {
         Unusable::NeverCommitted => {
             tracing::debug!(%partition, "removed an index partition that was never committed before a crash")
         }
+        Unusable::OtherFormat => tracing::info!(%partition, "index partition has another format: rebuilding it"),
         Unusable::Damaged(why) | Unusable::Unreadable(why) => {
             tracing::warn!(%partition, why, "index partition is unusable: rebuilding it")
         }

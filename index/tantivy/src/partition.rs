@@ -146,12 +146,13 @@ pub(crate) fn payload(local_seq: u64, encrypted: bool) -> String {
 }
 
 /// Returns the local sequence number in a commit payload, if its format tag matches.
-fn read_payload(payload: &str, encrypted: bool) -> Option<u64> {
-    let (found, local_seq) = payload.split_once(' ')?;
+fn read_payload(payload: &str, encrypted: bool) -> Result<u64, Unusable> {
+    let damaged = || Unusable::Damaged(format!("its commit payload is `{payload}`"));
+    let (found, local_seq) = payload.split_once(' ').ok_or_else(damaged)?;
     if found != form(encrypted) {
-        return None;
+        return Err(Unusable::OtherFormat);
     }
-    local_seq.parse().ok()
+    local_seq.parse().map_err(|_| damaged())
 }
 
 /// Returns the format tag: the schema version, and whether the partition is encrypted.
@@ -171,6 +172,8 @@ pub(crate) struct Found {
 pub(crate) enum Unusable {
     /// The process crashed before the partition's first commit.
     NeverCommitted,
+    /// Another release wrote it, or encryption has been turned on or off since.
+    OtherFormat,
     /// The operating system refused to read it. This may be temporary and says nothing about its contents.
     Unreadable(String),
     /// Any other problem, with a description.
@@ -199,7 +202,7 @@ pub(crate) fn open(dir: &Path, pager: Option<&Arc<Pager>>) -> Result<Found, Unus
     }
     let index = Index::open(directory::open(dir, pager)?)?;
     if index.schema() != schema() {
-        return Err(Unusable::Damaged("it has another schema".to_owned()));
+        return Err(Unusable::OtherFormat);
     }
     let local_seq = committed(&index.load_metas()?, pager.is_some())?;
     Ok(Found { index, local_seq })
@@ -234,11 +237,7 @@ fn committed(metas: &IndexMeta, encrypted: bool) -> Result<u64, Unusable> {
     match &metas.payload {
         None if metas.segments.is_empty() => Err(Unusable::NeverCommitted),
         None => Err(Unusable::Damaged("its commit has no payload".to_owned())),
-        Some(payload) => {
-            let other =
-                || Unusable::Damaged(format!("its commit payload is `{payload}`, expected `{}`", form(encrypted)));
-            read_payload(payload, encrypted).ok_or_else(other)
-        }
+        Some(payload) => read_payload(payload, encrypted),
     }
 }
 

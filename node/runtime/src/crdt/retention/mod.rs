@@ -338,8 +338,9 @@ impl RetentionWorker {
         let now = retention_pass.guards.now();
         let message =
             format!("{now}: {free} bytes of the disk were free, retention.free_disk keeps {required}; {done}");
-        tracing::warn!("{message}");
+        // The other case recurs in every pass, and is reported once, as a stall.
         if has_freed {
+            tracing::warn!("{message}");
             *self.tracker.last_early_deletion.lock() = Some((now, message.clone()));
         }
         *self.tracker.last_cleanup.lock() = message;

@@ -96,7 +96,7 @@ pub(crate) struct Follower {
     pub(crate) rewrite_failed: BTreeMap<PartitionName, Option<Instant>>,
     /// Whether the last step retired a partition. Catching up after that needs no warning.
     pub(crate) has_retired: bool,
-    /// Whether the end of the current catch-up is worth a warning. A short replay after a crash is not.
+    /// Whether the current catch-up has logged its progress, and so must log its end.
     pub(crate) is_rebuilding: bool,
     /// Interval between commits.
     pub(crate) commit_every: Duration,
@@ -322,7 +322,7 @@ impl Follower {
             self.shorten_buffer();
             !self.shared.is_stopping()
         })?;
-        self.is_rebuilding |= before == 0 || is_slow;
+        self.is_rebuilding |= is_slow;
         self.added = partitions.resume() - 1;
         let count = partitions.len();
         self.partitions = Some(partitions);

@@ -105,7 +105,7 @@ impl Catalog {
     pub(super) fn update(&mut self, versions: &dyn Versions) {
         let mut known_ids = std::mem::take(&mut self.ids);
         self.topics.clear();
-        let was_unreadable = std::mem::take(&mut self.unreadable);
+        self.unreadable.clear();
         for topics in versions.topics().chunk_by(|one, next| tag_of(one) == tag_of(next)) {
             let tag = tag_of(&topics[0]);
             let read_id = || topics.iter().find_map(|topic| versions.read(topic)).map(|version| version.id);
@@ -114,9 +114,6 @@ impl Catalog {
                 id
             } else {
                 let stand_in = format!("{UNREADABLE_ID}{tag}");
-                if !was_unreadable.contains(&stand_in) {
-                    tracing::warn!(id = stand_in, "no version of a document is readable on this node yet");
-                }
                 self.unreadable.insert(stand_in.clone());
                 stand_in
             };

@@ -9,6 +9,7 @@ mod activation;
 mod catalog;
 mod quota;
 mod topics;
+mod unreadable;
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -23,8 +24,9 @@ use vigil_documents::{Kind, Storage, kinds};
 
 use self::catalog::{Catalog, StoredVersion, ToChoose, Versions, tag_of};
 use self::topics::TopicLocations;
+use self::unreadable::Unreadable;
 use super::{History, Listing, Revision};
-use crate::base::clock;
+use crate::base::clock::{self, Instant};
 use crate::base::cluster::identity;
 use crate::base::cluster::members::Members;
 
@@ -44,6 +46,7 @@ pub(crate) struct ErasableStore {
     shared: BTreeMap<&'static str, Mutex<Catalog>>,
     /// By kind, for the shared documents.
     shared_topics: Mutex<BTreeMap<&'static str, TopicLocations>>,
+    unreadable: Mutex<BTreeMap<(&'static str, Option<PersonId>), Unreadable>>,
 }
 
 /// The versions of one collection in the store.
@@ -71,7 +74,7 @@ impl ErasableStore {
     pub(crate) fn new(accounts: Arc<dyn AccountStore>, members: Arc<Members>) -> ErasableStore {
         let shared = kinds::ALL.iter().filter(|kind| kind.storage == Storage::Erasable);
         let shared = shared.map(|kind| (kind.name, Mutex::default())).collect();
-        ErasableStore { accounts, members, shared, shared_topics: Mutex::default() }
+        ErasableStore { accounts, members, shared, shared_topics: Mutex::default(), unreadable: Mutex::default() }
     }
 
     /// Returns the sorted topics of all versions that are neither removed nor erased.
@@ -177,13 +180,7 @@ impl ErasableStore {
     }
 
     fn with_catalog<T>(&self, collection: Collection, work: impl FnOnce(&mut Catalog, &dyn Versions) -> T) -> T {
-        self.with_versions(collection, |catalog, versions| {
-            let result = work(catalog, versions);
-            if versions.has_failed.get() {
-                tracing::warn!(kind = collection.kind.name, "unreadable versions of documents are skipped");
-            }
-            result
-        })
+        self.with_versions(collection, |catalog, versions| work(catalog, versions))
     }
 
     fn with_versions<T>(
@@ -195,7 +192,25 @@ impl ErasableStore {
         let for_this_request = Mutex::default();
         let mut catalog = self.shared.get(collection.kind.name).unwrap_or(&for_this_request).lock();
         catalog.update(&versions);
-        work(&mut catalog, &versions)
+        let result = work(&mut catalog, &versions);
+        self.note_readability(collection, versions.has_failed.get());
+        result
+    }
+
+    fn note_readability(&self, collection: Collection, has_failed: bool) {
+        let key = (collection.kind.name, collection.owner);
+        let mut unreadable = self.unreadable.lock();
+        if !has_failed {
+            unreadable.remove(&key);
+            return;
+        }
+        let now = Instant::now();
+        if unreadable.entry(key).or_insert(Unreadable::Since(now)).is_to_report(now) {
+            tracing::warn!(
+                kind = collection.kind.name,
+                "versions of documents are skipped, because this node lacks them or their key; see: vigil peers"
+            );
+        }
     }
 }
 
