@@ -30,7 +30,7 @@ const LINE_PREFIXES: [&str; 9] = [
 /// Names that agents use for the id that every Windows event has.
 const EVENT_IDS: [&str; 3] = ["EventID", "eventID", "event_id"];
 /// Maximum number of events taken from one message, which may be a list. Each gets a copy of the stored fields.
-const EVENTS_MAX: usize = 256;
+pub(crate) const EVENTS_MAX: usize = 256;
 
 static UNPARSED: LazyLock<Matcher> = LazyLock::new(|| Matcher::new(&unread()));
 /// `[normalise, scrub: off]`: the stored line was already scrubbed according to its source's settings.
@@ -72,14 +72,17 @@ struct Parser {
     fields: RecordBuilder,
     /// Lines that cannot be Windows events are skipped.
     windows_only: bool,
+    /// Whether the last message had more events than were taken.
+    has_cut: bool,
 }
 
 impl Parser {
     fn new() -> Parser {
-        Parser { batch: Batch::new(Class::Logs), fields: RecordBuilder::new(), windows_only: false }
+        Parser { batch: Batch::new(Class::Logs), fields: RecordBuilder::new(), windows_only: false, has_cut: false }
     }
 
     fn parse(&mut self, stored: &Record<'_>) -> Option<Records> {
+        self.has_cut = false;
         // `Channel` is among the first names of a record, so a Windows event is not searched for its message.
         if stored.get(PARSED[0]).is_some() || !UNPARSED.matches(stored) {
             return None;
@@ -102,7 +105,8 @@ impl Parser {
         decoder.finish(time, batch);
         let chunks = batch.take_rest();
         let mut events = Records::new();
-        for parsed in chunks.iter().flat_map(|records| records.iter().flatten()).take(EVENTS_MAX) {
+        let mut all = chunks.iter().flat_map(|records| records.iter().flatten());
+        for parsed in all.by_ref().take(EVENTS_MAX) {
             fields.clear();
             // Text inside an event must not choose its log source or replace a stored field. Of two fields with one
             // name, the later wins.
@@ -122,6 +126,7 @@ impl Parser {
                 break;
             }
         }
+        self.has_cut = all.next().is_some();
         Some(events)
     }
 }
@@ -157,6 +162,11 @@ impl RuleEvaluator {
     /// See [`RuleSet::tuned`].
     pub(crate) fn tune<'r>(&mut self, sample: impl Iterator<Item = Record<'r>>) {
         self.set = self.set.tuned(sample);
+    }
+
+    /// Whether the message of the last event had more events than the rules have seen.
+    pub(crate) fn has_cut_last(&self) -> bool {
+        self.parser.as_ref().is_some_and(|parser| parser.has_cut)
     }
 
     /// Calls `take` once for each rule that matches the event, with the record that it matched. If a parsed record
@@ -201,17 +211,21 @@ mod tests {
 
     const SYSLOG: &str = "Aug  1 10:00:00 web1 shop[8]: KeyError token=evil12345";
 
+    fn stored(message: &str) -> Records {
+        let mut fields = RecordBuilder::new();
+        let mut stored = Records::new();
+        fields.push(MESSAGE, Value::Str(message));
+        stored.push(&mut fields, Timestamp(1_800_000_000_000_000_000), true).expect("a record");
+        stored
+    }
+
     /// Returns the field `name` of each record that a rule matches when `line` is stored as `message`.
     fn matched(source: &str, detection: &str, line: &str, name: &str) -> Vec<String> {
         let text = format!("title: t\nid: t\nlogsource: {{{source}}}\ndetection: {{{detection}}}\n");
         let (rules, refused) = vigil_detect::read("t.yml", &text);
         assert!(refused.is_empty(), "{text}");
-        let mut fields = RecordBuilder::new();
-        let mut stored = Records::new();
         let mut found = Vec::new();
-        fields.push(MESSAGE, Value::Str(line));
-        stored.push(&mut fields, Timestamp(1_800_000_000_000_000_000), true).expect("a record");
-        RuleEvaluator::new(RuleSet::new(rules)).each(stored.get(0).expect("a record"), |_, record| {
+        RuleEvaluator::new(RuleSet::new(rules)).each(stored(line).get(0).expect("a record"), |_, record| {
             found.push(record.get(name).map(|value| value.to_string()).unwrap_or_default());
         });
         found
@@ -233,6 +247,17 @@ mod tests {
         let found =
             matched("service: auditd", "k: {type: EXECVE}, condition: k", line, "process.command_line").concat();
         assert!(found.contains("--password=") && !found.contains("tulip"), "{found}");
+    }
+
+    #[test]
+    fn a_message_with_too_many_events_is_noticed() {
+        let mut parser = Parser::new();
+        let cuts = [EVENTS_MAX + 1, EVENTS_MAX].map(|events| {
+            let message = "{\"user\":\"ada\"}\n".repeat(events);
+            let parsed = parser.parse(&stored(&message).get(0).expect("a record")).expect("it is JSON");
+            (parsed.len(), parser.has_cut)
+        });
+        assert_eq!(cuts, [(EVENTS_MAX, true), (EVENTS_MAX, false)]);
     }
 
     #[test]

@@ -8,7 +8,7 @@ use vigil_detect::window::{Counts, write_partial};
 use vigil_detect::{Finding, Rule, RuleKind, RuleSet, View, with_site};
 use vigil_model::{Class, EventId, LogId, Records, Timestamp};
 
-use crate::alerts::forwarded::RuleEvaluator;
+use crate::alerts::forwarded::{EVENTS_MAX, RuleEvaluator};
 use crate::alerts::outbox::Outbox;
 use crate::alerts::rules::ActiveRules;
 
@@ -19,6 +19,8 @@ const CURSOR_EVERY_MS: i64 = 10_000;
 const COUNT_EVERY_MS: i64 = 250;
 /// Number of events sampled to measure which terms are rare; rules are looked up by their rare terms.
 const SAMPLE_EVENTS: usize = 5_000;
+/// How long a message with too many events stays a problem.
+const CUT_REPORTED_MS: i64 = 60 * 60_000;
 
 /// Evaluates the active rules on one log of this node.
 pub(super) struct LogEvaluator {
@@ -39,6 +41,8 @@ pub(super) struct LogEvaluator {
     cursor_written: Timestamp,
     /// When the counts were last checked.
     counted: Timestamp,
+    /// When the last message arrived whose events were not all evaluated.
+    cut_at: Option<Timestamp>,
 }
 
 impl LogEvaluator {
@@ -62,6 +66,7 @@ impl LogEvaluator {
             fresh: false,
             cursor_written,
             counted,
+            cut_at: None,
         }
     }
 
@@ -112,10 +117,25 @@ impl LogEvaluator {
                     RuleKind::Window(_) => self.counts.count(&rule.id, &View::of(rule, record), id, received),
                     RuleKind::Correlation(_) => {}
                 });
+                if self.rule_evaluator.has_cut_last() {
+                    self.note_cut_message(id, received);
+                }
             }
         }
         self.first_unseen = self.first_unseen.max(batch.seq + 1);
         self.counts.pass(batch.seq);
+    }
+
+    fn note_cut_message(&mut self, event: EventId, received: Timestamp) {
+        if !self.has_cut_message(received) {
+            tracing::warn!(%event, "rules see only the first {EVENTS_MAX} events of a message; send one in each");
+        }
+        self.cut_at = Some(received);
+    }
+
+    /// Whether a recent message had more events than are evaluated.
+    pub(super) fn has_cut_message(&self, now: Timestamp) -> bool {
+        self.cut_at.is_some_and(|at| now < at.plus_millis(CUT_REPORTED_MS))
     }
 
     /// Measures, once, which terms are rare in the events that this node ingests.

@@ -25,8 +25,10 @@ use vigil_respond::Case;
 
 use self::episodes::{EpisodeBuilder, FindingsRecord, read};
 use self::evaluation::LogEvaluator;
+use self::outages::RoundStart;
 use super::context::AlertContext;
 use super::findings::{arrived, received};
+use super::forwarded::EVENTS_MAX;
 use super::labels::labels;
 use super::outbox::{BUSY, GATHER, Outbox};
 use super::overflow::Overflow;
@@ -80,7 +82,7 @@ pub(super) struct Detector {
     reports: Sender<Detected>,
     /// When a round last found new blocks.
     active_at: Timestamp,
-    round_began: Option<Timestamp>,
+    round_began: Option<RoundStart>,
 }
 
 impl Detector {
@@ -115,7 +117,9 @@ impl Detector {
     pub(super) fn round(&mut self) -> Next {
         // A round judges no later time than this, so a suspension in the middle of it is noticed first by the next one.
         let now = clock::now();
-        if let Some(outage) = self.round_began.replace(now).and_then(|from| outages::between(&self.context, from, now))
+        let round = RoundStart::at(now);
+        if let Some(previous) = self.round_began.replace(round)
+            && let Some(outage) = outages::between(&self.context, previous, round)
         {
             self.episode_builder.note_outage(outage);
         }
@@ -195,6 +199,10 @@ impl Detector {
         if stragglers.premature.is_some() {
             let rules = "window rules, because a member's counts are over a day ahead of this node's clock";
             troubles.push((Trouble::Unknown, rules.to_owned()));
+        }
+        if self.evaluator.has_cut_message(now) {
+            let rules = format!("rules with a log source, because a message had more than {EVENTS_MAX} events");
+            troubles.push((Trouble::Unknown, rules));
         }
         if !active.rules.is_empty() && self.upto < now.minus(LAG_MAX) {
             troubles.push((Trouble::Late, "all rules about events".to_owned()));
