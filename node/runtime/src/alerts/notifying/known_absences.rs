@@ -15,7 +15,8 @@ const CATCH_UP_MS: i64 = 10 * 60_000;
 pub(super) struct KnownAbsences {
     /// Until when each member's data may be missing.
     members: BTreeMap<NodeId, Timestamp>,
-    was_cut_off: bool,
+    /// Until when this node may lack the copies of others, and they its own, because it was cut off.
+    cut_off_until: Option<Timestamp>,
     started: Timestamp,
     /// Whether this node is still fetching the events of its own absence, which ended when it started.
     is_syncing: bool,
@@ -26,7 +27,7 @@ pub(super) struct KnownAbsences {
 impl KnownAbsences {
     pub(super) fn after_start(started: Timestamp) -> KnownAbsences {
         let (members, deferred) = Default::default();
-        KnownAbsences { members, was_cut_off: false, started, is_syncing: false, deferred }
+        KnownAbsences { members, cut_off_until: None, started, is_syncing: false, deferred }
     }
 
     pub(super) fn set_syncing(&mut self, is_syncing: bool) {
@@ -42,7 +43,10 @@ impl KnownAbsences {
     pub(super) fn update(&mut self, absent: &[NodeId], is_cut_off: bool, now: Timestamp) -> Vec<Case> {
         self.members.extend(absent.iter().map(|node| (*node, now.plus_millis(CATCH_UP_MS))));
         self.members.retain(|_, until| now < *until);
-        self.was_cut_off = (self.was_cut_off || is_cut_off) && !self.members.is_empty();
+        if is_cut_off {
+            self.cut_off_until = Some(now.plus_millis(CATCH_UP_MS));
+        }
+        self.cut_off_until.take_if(|until| now >= *until || self.members.is_empty());
         let unexplained = self.deferred.values().filter(|case| !self.explain_silence(case));
         let ids: Vec<IncidentId> = unexplained.map(|case| case.episode.id).collect();
         ids.iter().filter_map(|id| self.deferred.remove(id)).collect()
@@ -52,7 +56,7 @@ impl KnownAbsences {
     pub(super) fn explain(&self, problem: MemberProblem) -> bool {
         match problem {
             MemberProblem::RuleUnknown => !self.members.is_empty(),
-            MemberProblem::TooFewCopies => self.was_cut_off,
+            MemberProblem::TooFewCopies => self.cut_off_until.is_some(),
             _ => false,
         }
     }
@@ -132,7 +136,9 @@ mod tests {
         };
         assert_eq!(explained(&[ABSENT], false, START), [true, false]);
         assert_eq!(explained(&[ABSENT], true, START), [true, true]);
-        assert_eq!(explained(&[], false, START.plus_millis(CATCH_UP_MS)), [false, false]);
+        // A page has got through after all, and somebody has acknowledged it.
+        assert_eq!(explained(&[ABSENT], false, START.plus_millis(CATCH_UP_MS)), [true, false]);
+        assert_eq!(explained(&[], false, START.plus_millis(2 * CATCH_UP_MS)), [false, false]);
     }
 
     #[test]

@@ -128,7 +128,7 @@ impl PlacementService {
     /// Reports a problem while events that this node wrote or keeps have too few copies.
     fn check_copies(&self) {
         let Some(copies) = self.copies(Scope::Own) else { return };
-        let problems = self.shortfalls.lock().update(&copies, Instant::now());
+        let problems = self.shortfalls.lock().update(&copies, self.retention.rules().grace(), Instant::now());
         self.shared.health.report(MemberProblem::TooFewCopies, problems);
     }
 

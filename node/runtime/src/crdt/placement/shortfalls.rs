@@ -14,8 +14,10 @@ use crate::base::health::Problem;
 const STALLED_AFTER: Duration = Duration::from_secs(15);
 /// How long it may do so before a person is needed. A member that catches up fetches one log after another.
 const URGENT_AFTER: Duration = Duration::from_secs(5 * 60);
-/// How long the ages of retention may differ. New rules, as those of a new member, take effect only after an hour.
-const AGES_AGREE_WITHIN: Duration = Duration::from_secs(2 * 60 * 60);
+/// How long the ages of retention may differ after the grace of new rules, such as those of a new member.
+const AGES_AGREE_WITHIN: Duration = Duration::from_secs(60 * 60);
+/// A longer grace is meant to pause retention, so the ages will go on differing.
+const GRACE_AWAITED_MAX: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 /// Problems that are reported one by one; `vigil placement` lists all.
 const PROBLEMS_MAX: usize = 8;
 
@@ -42,8 +44,8 @@ enum Remedy {
 }
 
 impl Shortfalls {
-    /// Takes in the current copies, and returns the problems.
-    pub(super) fn update(&mut self, copies: &[AuthorCopies], now: Instant) -> Vec<Problem> {
+    /// Takes in the current copies, and returns the problems. `grace` is that of this node's retention.
+    pub(super) fn update(&mut self, copies: &[AuthorCopies], grace: Duration, now: Instant) -> Vec<Problem> {
         let before = std::mem::take(&mut self.0);
         let mut problems = Vec::new();
         for AuthorCopies { class, author, status, only_ages_differ } in copies {
@@ -59,7 +61,7 @@ impl Shortfalls {
                 problem.is_urgent = match remedy {
                     Remedy::Person => now >= since + STALLED_AFTER,
                     Remedy::Copying => now >= since + URGENT_AFTER,
-                    Remedy::EndOfGrace => now >= since + AGES_AGREE_WITHIN,
+                    Remedy::EndOfGrace => now >= since + grace.min(GRACE_AWAITED_MAX) + AGES_AGREE_WITHIN,
                     Remedy::ReturnOrStandIn => false,
                 };
                 problems.push(problem);
@@ -107,6 +109,8 @@ fn explain_holder(holder: &HolderStatus) -> Option<(String, &'static str, Remedy
 mod tests {
     use super::*;
 
+    const GRACE: Duration = Duration::from_secs(6 * 3_600);
+
     fn lacking(since: Option<&str>) -> [AuthorCopies; 1] {
         let holder =
             HolderStatus { name: "b".to_owned(), state: CopyState::Copying, lacks_since: since.map(Into::into) };
@@ -118,7 +122,8 @@ mod tests {
     fn copying_is_a_problem_only_once_it_stalls_and_until_it_is_done() {
         let start = Instant::now();
         let mut shortfalls = Shortfalls::default();
-        let mut problems = |step: u32, since| shortfalls.update(&lacking(since), start + step * STALLED_AFTER).len();
+        let mut problems =
+            |step: u32, since| shortfalls.update(&lacking(since), GRACE, start + step * STALLED_AFTER).len();
         assert_eq!([problems(0, Some("1")), problems(1, Some("2")), problems(2, Some("3"))], [0, 0, 0]);
         assert_eq!([problems(3, Some("3")), problems(4, Some("4")), problems(5, None)], [1, 1, 0]);
     }
@@ -130,7 +135,7 @@ mod tests {
         let mut urgency = |step: u32, state| {
             let mut copies = lacking(Some("1"));
             copies[0].status.holders[0].state = state;
-            shortfalls.update(&copies, start + step * URGENT_AFTER).first().map(|problem| problem.is_urgent)
+            shortfalls.update(&copies, GRACE, start + step * URGENT_AFTER).first().map(|problem| problem.is_urgent)
         };
         assert_eq!([urgency(0, CopyState::Offline), urgency(1, CopyState::Offline)], [None, Some(false)]);
         assert_eq!([urgency(2, CopyState::Copying), urgency(3, CopyState::Copying)], [Some(false), Some(true)]);
@@ -153,8 +158,8 @@ mod tests {
         copies[0].status.shortfall = Some("the ages differ".to_owned());
         copies[0].only_ages_differ = true;
         let mut shortfalls = Shortfalls::default();
-        let urgency = [0, 1, 3].map(|hours| {
-            let problems = shortfalls.update(&copies, start + Duration::from_secs(hours * 3_600));
+        let urgency = [0, 6, 7].map(|hours| {
+            let problems = shortfalls.update(&copies, GRACE, start + Duration::from_secs(hours * 3_600));
             problems.iter().any(|problem| problem.is_urgent)
         });
         assert_eq!(urgency, [false, false, true]);
