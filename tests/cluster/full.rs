@@ -153,6 +153,23 @@ fn a_member_without_reserve_stops_serving_until_it_has_caught_up() {
 }
 
 #[test]
+fn a_peer_reports_a_member_that_is_too_full_to_report_itself() {
+    let cluster = pair(Some("0B"));
+    let big = &cluster.sites[0];
+    let full = &cluster.sites[1];
+    let admin = administrator(big);
+    admin.create_token(big, "reader", full);
+    admin.fill(full);
+    admin.revoke(big, "reader");
+    let incidents = |site: &Site| admin.get(site, "/v1/incidents", &[("rule", "vigil.member.full")]).json();
+    big.wait("the incident opens", |site| incidents(site)["incidents"][0]["state"] == "open");
+    assert_eq!(incidents(big)["incidents"][0]["title"], "site-b is full and refuses events");
+
+    std::fs::remove_file(full.dir.join("ballast")).expect("it is there");
+    big.wait("it ends", |site| incidents(site)["incidents"][0]["state"] == "resolved");
+}
+
+#[test]
 fn a_member_that_is_not_serving_signs_nobody_in_and_keeps_other_admin_tokens() {
     let cluster = pair(Some("0B"));
     let big = &cluster.sites[0];

@@ -13,6 +13,7 @@ use vigil_detect::{Figure, Rule, RuleKind, ValueForm, WindowTest};
 use super::assets::{self, Assets};
 use super::context::AlertContext;
 use super::evidence::Evidence;
+use super::notifying::full_peers::FullPeers;
 use super::notifying::{self, CallQueue, IncidentService};
 use super::routing::Alerting;
 use super::rules::{self, Rules};
@@ -31,6 +32,7 @@ const CHANGES_QUEUE: usize = 1_024;
 
 pub(crate) struct Alerts {
     context: AlertContext,
+    full_peers: FullPeers,
     stop: Latch,
     workers: Mutex<Option<JoinHandle<()>>>,
     runtime: Handle,
@@ -67,7 +69,13 @@ impl Alerts {
             data_dir: foundation.settings.data_dir.clone(),
             window_bytes: foundation.settings.rules_memory as usize,
         };
-        Alerts { context, stop: Latch::default(), workers: Mutex::default(), runtime: foundation.runtime.clone() }
+        Alerts {
+            context,
+            full_peers: FullPeers::new(foundation),
+            stop: Latch::default(),
+            workers: Mutex::default(),
+            runtime: foundation.runtime.clone(),
+        }
     }
 
     pub(crate) fn state(&self) -> Arc<AlertState> {
@@ -165,6 +173,7 @@ impl Subsystem for Alerts {
         rules::follow(self.context.rules.clone(), tasks);
         assets::start_upkeep(self.context.state.assets.clone(), tasks);
         self.context.evidence.start(tasks);
+        self.full_peers.start(tasks);
         *self.workers.get_mut() = Some(notifying::start(&self.context, &self.stop, tasks));
         Ok(())
     }

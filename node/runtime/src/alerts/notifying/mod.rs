@@ -12,6 +12,7 @@ mod escalation;
 pub(crate) mod explanations;
 mod first_sync;
 mod for_workflows;
+pub(super) mod full_peers;
 mod handovers;
 mod history;
 mod incident_service;

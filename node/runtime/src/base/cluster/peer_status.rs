@@ -1,7 +1,7 @@
 //! Peer status for operators: the rows of `vigil peers`, what a query result may be missing, and why replication is
 //! stalled.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -58,6 +58,8 @@ pub(crate) struct PeerRows {
     pub(crate) transport: Transport,
     /// The members that have reported a full disk. The notifying worker takes them from the open incidents.
     pub(crate) full_members: Mutex<Vec<NodeId>>,
+    /// The members that have answered that they are too full to report it.
+    pub(crate) out_of_reserve: Mutex<BTreeSet<NodeId>>,
 }
 
 /// A peer's state and the reason for it.
@@ -180,7 +182,9 @@ impl PeerRows {
         let clocks = self.clocks_off().into_keys().map(|node| (node, MemberProblem::Clock));
         let copied = snapshot.peers.iter().filter(|(node, peer)| peer.view.runs_twice && members.active(node));
         let copied = copied.map(|(node, _)| (*node, MemberProblem::Copied));
-        let full = matches!(self.shared.machine.lock().mode, Mode::NoSpace(_)).then_some((me, MemberProblem::Full));
+        let is_full = matches!(self.shared.machine.lock().mode, Mode::NoSpace(_));
+        let full_peers = self.out_of_reserve.lock().clone();
+        let full = full_peers.into_iter().chain(is_full.then_some(me)).map(|node| (node, MemberProblem::Full));
         let is_lately_removed = |member: &&Member| match &member.state {
             MemberState::Removed { at, .. } => member.node != me && now.millis().abs_diff(at.millis()) < REMOVED_MS,
             MemberState::Active => false,

@@ -105,6 +105,7 @@ impl Peering {
             interest,
             transport: transport.clone(),
             full_members: parking_lot::Mutex::default(),
+            out_of_reserve: parking_lot::Mutex::default(),
         }
     }
 
