@@ -2,8 +2,9 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Output;
+use std::time::Duration;
 
-use vigil_tests::{Cluster, NodeProcess, run};
+use vigil_tests::{Cluster, NodeProcess, Site, TestClock, run};
 
 use crate::archive::{archived, batch, command, objects, redundancy, start, wait};
 use crate::lost_disks::flip;
@@ -111,6 +112,25 @@ fn a_backup_stays_while_the_object_that_replaces_it_is_damaged() {
     std::fs::rename(&outside, place.path().join("away")).expect("writable");
     let output_text = archived(&node.client()).1["missing"].to_string();
     assert!(output_text.contains("is it mounted?") && !output_text.contains("narrow the time"), "{output_text}");
+}
+
+#[test]
+fn the_status_shows_a_lost_store_before_the_next_pass() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let outside = place.path().join("outside");
+    std::fs::create_dir(&outside).expect("writable");
+    let clock = TestClock::start();
+    let settings = format!("archive: {{to: 'file://{}', after: 1d}}\n", outside.display());
+    let mut cluster = Cluster::with_clock(&clock, &[("a", "")]);
+    let site = &mut cluster.sites[0];
+    site.client().ingest(&batch(0, 100, "old", 3 * 86_400));
+    site.restart_with_settings(&settings);
+    let status = |site: &Site| command(site.node(), &["archive", "status"]);
+    site.wait("it uploads", |site| status(site).status.success() && !objects(&outside).is_empty());
+
+    std::fs::rename(&outside, place.path().join("away")).expect("writable");
+    clock.advance(Duration::from_secs(61));
+    site.wait("it says so", |site| String::from_utf8_lossy(&status(site).stdout).contains("is it mounted?"));
 }
 
 #[test]

@@ -35,6 +35,8 @@ const RETRY: Duration = Duration::from_secs(5);
 /// is shorter.
 const WAIT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
+/// How often to look whether the store is still there, if passes are rarer than that.
+const PROBE_INTERVAL: Duration = Duration::from_secs(60);
 /// How often to look whether the bucket keeps old versions. Each look leaves a version of the marker there.
 const VERSIONING_INTERVAL: Duration = Duration::from_secs(24 * 60 * 60);
 
@@ -71,6 +73,7 @@ pub(crate) struct ColdStorageWorker {
     removed_members: RemovedMembers,
     voided: VoidedObjects,
     pass_due: Instant,
+    probe_due: Instant,
     /// The recovery key at the last pass. A new one ends the wait for it, and has the store marked at once.
     recovery_key: Option<RecoveryKey>,
     backoff: Backoff,
@@ -94,10 +97,11 @@ impl BlockingWorker for ColdStorageWorker {
             self.orphan_check_due = Instant::now() + ORPHAN_CHECK_INTERVAL;
         }
         let recovery_key = RecoveryKey::of(&self.cold_storage.members.snapshot());
-        if Instant::now() >= self.pass_due || recovery_key != self.recovery_key {
+        if Instant::now() >= self.pass_due || recovery_key != self.recovery_key || self.has_lost_store() {
             self.recovery_key = recovery_key;
             let pause = self.run_and_report();
             self.pass_due = Instant::now() + pause;
+            self.probe_due = Instant::now() + PROBE_INTERVAL;
         }
         let due = self.pass_due.min(self.orphan_check_due).min(self.lost_check_due);
         Ok(Next::After(due.saturating_duration_since(Instant::now())))
@@ -131,9 +135,19 @@ impl ColdStorageWorker {
             removed_members: RemovedMembers::default(),
             voided: VoidedObjects::default(),
             pass_due: Instant::now(),
+            probe_due: Instant::now() + PROBE_INTERVAL,
             recovery_key: None,
             backoff: Backoff::doubling(RETRY, PAUSE.1 / 2),
         }
+    }
+
+    /// Whether the store has become unreachable since a pass that went well. A failed pass has its own retries.
+    fn has_lost_store(&mut self) -> bool {
+        if Instant::now() < self.probe_due || !self.cold_storage.tracker.problem.lock().is_empty() {
+            return false;
+        }
+        self.probe_due = Instant::now() + PROBE_INTERVAL;
+        self.cold_storage.unreachable().is_some()
     }
 
     /// Runs a pass, and returns the pause after it. Its failure must not delay the other checks of a round.
