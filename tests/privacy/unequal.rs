@@ -89,6 +89,22 @@ fn a_member_that_was_offline_searches_when_it_returns_but_spares_later_events() 
 }
 
 #[test]
+fn a_subquery_that_other_members_must_evaluate_gets_a_warning_or_is_refused() {
+    let cluster = hq_and_small();
+    let small = &cluster.sites[1];
+    let with_subquery = json!({ "where": format!("n:in({} | fields n)", filter()), "dry_run": true });
+    let warns = |wanted: &Value| erase(small, wanted)["warnings"].to_string().contains("write the values out");
+    assert!(warns(&with_subquery));
+    assert!(!warns(&json!({ "where": filter(), "dry_run": true })));
+
+    let placed = vigil_tests::run(&["--url", &small.node().url, "placement", "set", "logs", "--copies", "2"]);
+    assert!(placed.status.success(), "{placed:?}");
+    let (status, refusal) = small.post("/v1/privacy/erase", &with_subquery.to_string());
+    assert_eq!(status, 400, "{refusal}");
+    assert!(refusal.to_string().contains("not possible with a subquery"), "{refusal}");
+}
+
+#[test]
 fn members_that_each_hold_a_part_finish_together() {
     let own_only = "peers: {classes: none}\n";
     let cluster = Cluster::with_settings(&[("a", own_only), ("b", own_only), ("c", own_only)]);

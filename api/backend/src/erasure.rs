@@ -10,6 +10,11 @@ use vigil_query::PermittedQuery;
 use crate::open_enum::open_enum;
 use crate::{Access, AccountReport, Boxed, ClassName, ClusterFailure, FoundAssets, Missing, QueryFailure};
 
+/// What the answer to an erasure and its status say of copies that stay.
+pub const OUT_OF_REACH: &str = "no erasure reaches backups, exports, what was sent to other systems, the disks of removed \
+    members, trained models, other users' private searches, the history of rules and dashboards, or the hashes in findings \
+    and assets, which can confirm a guessed name; the index can keep words of events that retention has deleted";
+
 /// `POST /v1/privacy/erase`: selects events by id or by filter, or series by a selector.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]

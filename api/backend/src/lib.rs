@@ -132,7 +132,7 @@ pub use documents::{
 };
 pub use erasure::{
     ErasureBackend, ErasureOrder, ErasureRequest, ErasureStarted, ErasureState, ErasureStatus, Found, FoundClass,
-    FoundSeries, LateOrder, MemberErasure, MemberErasureState, SeriesMatches,
+    FoundSeries, LateOrder, MemberErasure, MemberErasureState, OUT_OF_REACH, SeriesMatches,
 };
 pub use escalation::{
     EscalationBackend, LinkedIncidents, PolicyPreview, PolicyPreviewRequest, PreviewPage, PreviewStep,

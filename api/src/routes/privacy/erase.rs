@@ -39,6 +39,8 @@ use crate::schemas::json_text;
 
 /// Timeout for finding the events.
 const TIME_LIMIT: Duration = Duration::from_secs(600);
+const SUBQUERY_ELSEWHERE: &str = "other members must search too, and each evaluates the subquery over only the events \
+    that it still holds, so it can miss some; to be sure, write the values out: `in(a, b)`";
 
 pub(super) fn routes(api: &mut Routes) {
     api.post("/v1/privacy/erase", Need::Administer, erase, |op| {
@@ -87,8 +89,9 @@ async fn erase(State(app): State<Arc<App>>, request: Request) -> Result<Response
     check(&wanted)?;
     let (ids, search, mut found, Subjects { people, names, quotes }) = find(&app, &wanted, &permission, &by).await?;
     let late = search.as_ref().map(late_order);
+    let has_subquery = search.iter().flat_map(|search| &search.queries).any(|it| it.query().has_subqueries());
     let taken = Taken { ids: &ids, people: &people, names: &names, quotes: &quotes };
-    let (warnings, mut mentions) = remains::find(&app, search.as_ref(), taken, &found, &by).await;
+    let (mut warnings, mut mentions) = remains::find(&app, search.as_ref(), taken, &found, &by).await;
     found.assets = assets::find(&app, names.clone()).await?;
     let (reports, of_accounts) = accounts::reports(&app, &people, &quotes.silences).await;
     found.accounts = reports;
@@ -100,6 +103,10 @@ async fn erase(State(app): State<Arc<App>>, request: Request) -> Result<Response
     let search = late.clone().filter(|query| is_incomplete || app.backend.erasure().has_deleted(query));
     if let Some(search) = &search {
         app.backend.erasure().check_searchable(search)?;
+        if has_subquery {
+            warnings.push(SUBQUERY_ELSEWHERE.to_owned());
+            mentions.push("events that other members did not find, as each evaluated the subquery alone".to_owned());
+        }
     }
     let mut account_requests = Vec::new();
     if !wanted.dry_run {

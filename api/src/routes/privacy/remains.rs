@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use vigil_accounts::Person;
-use vigil_backend::{Access, ActionFilter, ActionState, Found};
+use vigil_backend::{Access, ActionFilter, ActionState, Found, OUT_OF_REACH};
 use vigil_model::{Class, EventId};
 use vigil_query::{FieldTest, Filter, PermittedQuery, Pipe, Query};
 
@@ -24,9 +24,6 @@ const UNSEARCHED: &str = "documents, assets, findings and the audit log were not
     without a scope: vigil privacy erase --where FIELD:VALUE --dry-run";
 const DERIVED_SERIES: &str = "what rules have derived from these series stays unless it matches too: recorded series, \
     ALERTS, ALERTS_FOR_STATE and the events of alerts";
-const OUT_OF_REACH: &str = "no erasure reaches backups, exports, what was sent to other systems, the disks of removed \
-    members, trained models, other users' private searches, the history of rules and dashboards, or the hashes in findings \
-    and assets, which can confirm a guessed name; the index can keep words of events that retention has deleted";
 
 /// What an erasure by filter takes.
 pub(super) struct Taken<'a> {

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::time::Duration;
 
 use clap::Args;
-use vigil_backend::{ErasureState, ErasureStatus, MemberErasure, MemberErasureState};
+use vigil_backend::{ErasureState, ErasureStatus, MemberErasure, MemberErasureState, OUT_OF_REACH};
 use vigil_client::{Exit, Failure, read_list};
 use vigil_model::Timestamp;
 use vigil_model::units::count_text;
@@ -16,8 +16,6 @@ use crate::output::{OutputStyle, Paint, one_line, print_json, relative_time, std
 
 /// A member's search that takes longer may have another cause than the number of its events.
 const USUAL_SEARCH: Duration = Duration::from_secs(60);
-const OUT_OF_REACH: &str = "no erasure reaches the history of rules and dashboards, the hashes in findings and assets, \
-    exports, or what was sent to other systems";
 
 /// Arguments of `vigil privacy status`.
 #[derive(Debug, Args)]
