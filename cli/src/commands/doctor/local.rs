@@ -3,7 +3,7 @@
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-use vigil_backend::Status;
+use vigil_backend::{ModeCode, Status};
 use vigil_model::units::size_round;
 use vigil_settings::{Loaded, Value};
 
@@ -20,7 +20,9 @@ pub(super) fn check(loaded: &Loaded, node: Option<&Status>) -> Vec<Finding> {
         named.or_else(|| settings.as_ref().map(|settings| settings.data_dir.clone())).or_else(|| default_dir(loaded));
     let Some(dir) = dir else { return Vec::new() };
     let min_free = settings.map_or(0, |settings| settings.storage.min_free);
-    vec![directory(&dir), format(&dir), disk(&dir, min_free)]
+    // The node may have other settings than this command has found.
+    let has_room = node.is_some_and(|status| status.mode_code != ModeCode::NoSpace);
+    vec![directory(&dir), format(&dir), disk(&dir, min_free, has_room)]
 }
 
 fn default_dir(loaded: &Loaded) -> Option<PathBuf> {
@@ -103,20 +105,21 @@ fn format(dir: &Path) -> Finding {
     }
 }
 
-fn disk(dir: &Path, min_free: u64) -> Finding {
+fn disk(dir: &Path, min_free: u64, has_room: bool) -> Finding {
     let existing = dir.ancestors().find(|dir| dir.try_exists().unwrap_or(true)).unwrap_or(Path::new("."));
     let Ok(about) = rustix::fs::statvfs(existing) else {
         return Finding::skipped("disk", format!("cannot determine the free space of {}", existing.display()));
     };
     let free = about.f_bavail.saturating_mul(about.f_frsize);
-    judge_free(free, about.f_blocks.saturating_mul(about.f_frsize), min_free)
+    judge_free(free, about.f_blocks.saturating_mul(about.f_frsize), min_free, has_room)
 }
 
-fn judge_free(free: u64, whole: u64, min_free: u64) -> Finding {
+/// `has_room` is what a running node says of itself.
+fn judge_free(free: u64, whole: u64, min_free: u64, has_room: bool) -> Finding {
     let detail = format!("{} of {} free", size_round(free), size_round(whole));
     let fix = "make room, or move the data directory to a larger disk";
     match free {
-        free if free <= min_free => Finding::failed("disk", format!("{detail}: ingest is refused"), fix),
+        free if free <= min_free && !has_room => Finding::failed("disk", format!("{detail}: ingest is refused"), fix),
         free if free <= min_free.saturating_add(FREE_MARGIN) => Finding::warning("disk", detail, fix),
         _ => Finding::ok("disk", detail),
     }
@@ -144,8 +147,9 @@ mod tests {
 
     #[test]
     fn free_space() {
-        assert_eq!(judge_free(1 << 40, 1 << 41, 64 << 20).outcome, CheckOutcome::Ok);
-        assert_eq!(judge_free(100 << 20, 1 << 41, 64 << 20).outcome, CheckOutcome::Warning);
-        assert_eq!(judge_free(60 << 20, 1 << 41, 64 << 20).outcome, CheckOutcome::Failed);
+        assert_eq!(judge_free(1 << 40, 1 << 41, 64 << 20, false).outcome, CheckOutcome::Ok);
+        assert_eq!(judge_free(100 << 20, 1 << 41, 64 << 20, false).outcome, CheckOutcome::Warning);
+        assert_eq!(judge_free(60 << 20, 1 << 41, 64 << 20, false).outcome, CheckOutcome::Failed);
+        assert_eq!(judge_free(60 << 20, 1 << 41, 64 << 20, true).outcome, CheckOutcome::Warning);
     }
 }
