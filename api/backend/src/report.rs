@@ -28,7 +28,7 @@ pub struct Report {
     pub from: String,
     pub to: String,
     pub sections: Vec<ReportSection>,
-    /// The enabled rules whose data has never arrived.
+    /// The active rules whose data has never arrived.
     #[serde(default)]
     pub rules_without_data: Vec<RuleWithoutData>,
     /// What the report may be missing.

@@ -78,9 +78,9 @@ pub struct RuleEnable {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct RulesSwitch {
-    /// The ids of the rules whose latest version is to be enabled.
+    /// The ids of the rules whose latest version is to be activated.
     pub enable: Vec<String>,
-    /// The ids of the rules to disable.
+    /// The ids of the rules to deactivate.
     pub disable: Vec<String>,
 }
 
@@ -147,7 +147,7 @@ open_enum! {
         Active = "active",
         Off = "off",
         Deleted = "deleted",
-        /// It is enabled, but unusable on this node.
+        /// It is active, but unusable on this node.
         Broken = "broken",
     }
 }
@@ -226,10 +226,10 @@ pub struct RuleVersion {
     pub text: String,
 }
 
-/// A record that a version was enabled or the rule was disabled.
+/// A record that a version was activated or the rule was deactivated.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct RuleActivation {
-    /// The enabled version; null if the rule was disabled.
+    /// The activated version; null if the rule was deactivated.
     pub version: Option<String>,
     /// Time of the change, RFC 3339.
     pub at: String,

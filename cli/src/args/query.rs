@@ -14,7 +14,7 @@ pub(crate) struct QuerySelection {
     /// Events before this time
     #[arg(long, visible_alias = "until", allow_hyphen_values = true, value_name = "TIME")]
     pub(crate) to: Option<String>,
-    /// Class of records: logs, control, audit
+    /// Class of records, such as logs, metrics, traces or audit
     #[arg(long)]
     pub(crate) class: Option<String>,
 }

@@ -56,7 +56,7 @@ pub(super) fn routes(api: &mut Routes) {
              parse stays as it is. An event without a time gets its arrival time and `_time_assumed`.\n\n\
              **Fields.**\n\n\
              - Nested objects become dotted names, and an empty object becomes the text `{}`. Lists stay lists, and \
-             an object inside a list becomes JSON text. A duplicate key keeps its last value.\n\
+             an object inside a list becomes JSON text. A duplicate key keeps its last value, and the others become `NAME_2` and so on.\n\
              - Integers beyond 64 bits and numbers beyond a double are stored exactly, as text.\n\
              - The reserved names `_time` (if it is not a time), `_id`, `_log`, `_class` and `_time_assumed` get a \
              trailing underscore.\n\

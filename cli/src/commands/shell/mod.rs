@@ -37,7 +37,7 @@ pub(crate) struct ShellArgs {
     /// Events from this time on, until changed with `\from`
     #[arg(long, visible_alias = "since", allow_hyphen_values = true, value_name = "TIME")]
     from: Option<String>,
-    /// Class of records: logs, control, audit
+    /// Class of records, such as logs, metrics, traces or audit
     #[arg(long)]
     class: Option<String>,
 }

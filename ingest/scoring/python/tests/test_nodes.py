@@ -86,7 +86,7 @@ def test_versions_are_compared_activated_and_rolled_back(office: Node, shop: Nod
 
     [rule] = re.findall(r"```yaml\n(title:.*?)```", GUIDE, re.DOTALL)
     (shop.directory / "bots.yml").write_text(rule)
-    shop.run("rules", "import", "bots.yml", "--enable")
+    shop.run("rules", "import", "bots.yml", "--activate")
     office.add("forest.onnx")
     await_state(office, "shop", "ready")
     events = send(shop, "both")

@@ -3539,7 +3539,7 @@ export type ReplicaStatus = {
 export type Report = {
   /** RFC 3339. */
   from: string;
-  /** The enabled rules whose data has never arrived. */
+  /** The active rules whose data has never arrived. */
   rules_without_data: RuleWithoutData[];
   sections: ReportSection[];
   to: string;
@@ -3729,13 +3729,13 @@ export type RoutingStatus = {
 /** Values by column name; events have `_time` and `_id`. */
 export type Row = Record<string, unknown>;
 
-/** A record that a version was enabled or the rule was disabled. */
+/** A record that a version was activated or the rule was deactivated. */
 export type RuleActivation = {
   /** Time of the change, RFC 3339. */
   at: string;
   /** The name of the node on which it was made. */
   by: string;
-  /** The enabled version; null if the rule was disabled. */
+  /** The activated version; null if the rule was deactivated. */
   version: string | null;
 };
 
@@ -3815,7 +3815,7 @@ export type RuleList = {
 /** What a request did with the text of a rule. `read`: The text was only checked. */
 export type RuleOutcome = "new" | "edited" | "unchanged" | "read";
 
-/** What a rule does now. `broken`: It is enabled, but unusable on this node. */
+/** What a rule does now. `broken`: It is active, but unusable on this node. */
 export type RuleState = "active" | "off" | "deleted" | "broken";
 
 /** The current state of a rule. */
@@ -3915,9 +3915,9 @@ export type RulesStored = {
 
 /** `POST /v1/switch/rules` */
 export type RulesSwitch = {
-  /** The ids of the rules to disable. */
+  /** The ids of the rules to deactivate. */
   disable?: string[];
-  /** The ids of the rules whose latest version is to be enabled. */
+  /** The ids of the rules whose latest version is to be activated. */
   enable?: string[];
 };
 

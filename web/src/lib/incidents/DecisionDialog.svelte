@@ -29,7 +29,7 @@
     const to = kind === 'assign' ? form.to.trim() : undefined;
     const { state } = await decide(id, { decision: kind, until, to, note: form.note });
     if (kind === 'reopen' && state === 'resolved') {
-      throw new Error('The incident stays resolved: its rule is disabled, or its evidence is no longer valid.');
+      throw new Error('The incident stays resolved: its rule is not active, or its evidence is no longer valid.');
     }
     open = false;
     toast(to ? `Assigned to ${to}` : `The incident is ${state}`);
