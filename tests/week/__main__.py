@@ -11,6 +11,7 @@ from datetime import timedelta
 from pathlib import Path
 
 import days
+import journals
 import network
 import outside
 import verdict
@@ -87,6 +88,7 @@ def main() -> int:
         for machine in (*company.sites.values(), company.office):
             company.switch_off(machine)
         shutil.copy(SCRATCH / "background.log", out)
+    journals.check(company)
 
     company.clock.say(f"{len(company.pages)} pages and {len(company.faults)} faults; the journals are in {out}")
     for fault in company.faults:

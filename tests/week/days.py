@@ -77,12 +77,12 @@ def attack(company: Company) -> None:
 
 
 def cut(company: Company) -> None:
-    """Site-c loses its uplink until the next morning."""
+    """Site-c loses its uplink until the next morning, and the till of site-b stops for a while."""
     offline = Incident("site-c is offline")
     company.uplinks["site-c"].cut()
     company.expect_alarm(offline)
     company.decide("ack", offline)
-    company.clock.hurry(minutes=3)
+    silence_beside_the_cut(company)
     for hour in (23, 12):
         company.clock.skip_to(hour)
         company.clock.hurry(minutes=2)
@@ -96,6 +96,19 @@ def cut(company: Company) -> None:
     # paged for it afterwards.
     company.expected_incidents += [Incident("site-a is offline"), Incident("site-b is offline")]
     company.clock.hurry(minutes=4)
+
+
+def silence_beside_the_cut(company: Company) -> None:
+    """The known absence of site-c explains the silence of its own host, but not that of another."""
+    silent = Incident("A host has gone silent")
+    company.sites["site-b"].run("systemctl stop till")
+    # The rule waits for a whole window without heartbeats.
+    company.clock.hurry(minutes=5)
+    company.expect_alarm(silent)
+    company.decide("ack", silent)
+    company.sites["site-b"].run("systemctl start till")
+    company.expect_end(silent, "ada")
+    evening(company)
 
 
 def erasure(company: Company) -> None:
