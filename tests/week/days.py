@@ -90,7 +90,7 @@ def cut(company: Company) -> None:
     company.clock.say("the uplink is back")
     company.uplinks["site-c"].connect()
     # Connections time out and are dialled again in real time.
-    wait_until("site-c has both its links", lambda: "offline" not in states_of_peers(company, "site-c"))
+    wait_until("site-c has both its links", lambda: has_all_links(company, "site-c"))
     company.expect_end(offline, "ada")
     # Site-c cannot tell its own cut from the death of both others, so it must try to report that. Nobody wants to be
     # paged for it afterwards.
@@ -182,8 +182,13 @@ def pass_first_hour(company: Company) -> None:
     company.clock.hurry(minutes=2.5)
 
 
-def states_of_peers(company: Company, site: str) -> list[str]:
-    return [peer["state"] for peer in company.get(site, "/v1/peers")["peers"]]
+def has_all_links(company: Company, site: str) -> bool:
+    try:
+        peers = company.get(site, "/v1/peers")["peers"]
+    except OSError:
+        # Its address may not have been resolved again yet.
+        return False
+    return all(peer["state"] != "offline" for peer in peers)
 
 
 def close_till(company: Company, site: str) -> None:
