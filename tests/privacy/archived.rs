@@ -53,6 +53,27 @@ fn an_erasure_reaches_the_archive() {
     assert!(verified.status.success(), "the rest is still proved: {verified:?}");
 }
 
+/// A crash between the upload of a rewritten object and the removal of the old one leaves both.
+#[test]
+fn an_erasure_removes_an_object_that_was_replaced_but_is_still_there() {
+    let outside = tempfile::tempdir().expect("a place for tests");
+    let settings = format!("archive: {{to: 'file://{}', after: 1s, keep_local: 1s}}\n", outside.path().display());
+    let cluster = Cluster::with_settings(&[("site-a", &settings)]);
+    let site = &cluster.sites[0];
+    site.client().ingest(&(event_of_the_person() + &neighbours()));
+    wait("the events go", || site.client().count("*") == 0);
+    let object = files_with(outside.path(), WHO).remove(0);
+    let bytes = std::fs::read(&object).expect("readable");
+    let erase_all = |wanted| wait_done(site, erase(site, &wanted)["request"].as_str().expect("a request"), &["site-a"]);
+
+    erase_all(json!({ "where": "n:=7", "reason": "request 16" }));
+    std::fs::write(&object, bytes).expect("writable");
+    erase_all(about_the_person());
+    assert_eq!(files_with(outside.path(), WHO), Vec::<std::path::PathBuf>::new());
+    let rest = site.client().get("/v1/query", &[("q", "* | stats count() as n"), ("archive", "true")]);
+    assert_eq!(rest.expect("reachable").json()["rows"][0]["n"], 499);
+}
+
 /// The node does not know the object that it created after the backup, and has only some of its events.
 #[test]
 fn an_erasure_on_a_restored_node_erases_no_other_events() {
