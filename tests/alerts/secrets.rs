@@ -126,8 +126,9 @@ fn restricted_members_get_no_secret_and_former_full_ones_leave_it_to_be_rotated(
     assert!(vigil(hub, "peers role branch restricted --classes audit --yes", "").contains("these secrets: hook"));
     for site in [shop, branch] {
         wait_for_test(site, &server, "has no secret `hook`");
-        let briefing = std::fs::read(site.dir.join("briefing/held")).expect("it is briefed");
-        let briefing = data_encoding::BASE64.decode(&briefing).expect("Base64");
+        let briefing =
+            site.wait_for("it is briefed", |site| std::fs::read(site.dir.join("briefing/held")), Result::is_ok);
+        let briefing = data_encoding::BASE64.decode(&briefing.expect("it was read")).expect("Base64");
         assert!(!String::from_utf8_lossy(&briefing).contains(MARK));
         assert_shows_nothing(site);
     }

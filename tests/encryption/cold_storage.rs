@@ -181,10 +181,12 @@ fn a_removal_renews_the_key_and_the_recovery_key_reads_every_generation() {
 #[test]
 fn members_that_each_make_a_key_agree_on_one() {
     let store = Store::new();
-    let mut cluster = Cluster::with_settings(&[("a", &store.settings()), ("b", &store.settings())]);
+    let mut cluster = Cluster::with_settings(&[("a", &store.settings())]);
     store.encrypt(&cluster.sites[0]);
+    // After a start, a node uploads only once it has heard from a member. So `a` begins alone, and `b` needs a witness.
+    cluster.sites[0].wait("it marks the store", |_| !store.files_with("This archive is encrypted").is_empty());
+    cluster.join_with_settings("b", &store.settings());
     cluster.sites[1].wait("it knows", |site| status(site)["encryption"].is_object());
-    // After a start, a node uploads only once it has heard from a member, so `b` needs a witness.
     cluster.sites[1].stop();
     archive(&cluster.sites[0], 0..10);
     cluster.sites[0].stop();
