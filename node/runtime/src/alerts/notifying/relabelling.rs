@@ -85,14 +85,18 @@ impl Responder {
             labels.subjects.clone_from(&known.subjects);
             labels.labelling = Labelling::Done;
         }
-        let Case { episode, description, late, at_least, arrived, ending, chart, sole_site, .. } = case;
+        let Case {
+            episode, description, late, at_least, arrived, ending, lifecycle, chart, sole_site, authors, ..
+        } = case;
         Case {
             late,
             at_least,
             arrived,
             ending,
+            lifecycle,
             chart,
             sole_site,
+            authors,
             labelling: labels.labelling,
             literal_labels: labels.literal,
             subjects: labels.subjects,
