@@ -19,8 +19,6 @@ WANTED = {
     r"admitted a node with the name of a removed member": 1,
     r"cold storage is encrypted for a recovery key that this node does not know": 1,
     r"index: rebuilding|the index is whole again": 4,
-    # The retention of a new or restored node waits for its first hour.
-    r"have too few copies: the retention of site-. deletes them sooner": 2,
     # These come from the scenario: its clock jumps, and one machine runs everything.
     r"this node runs on a test clock": 4,
     r"more than a day after the last check": 6,

@@ -38,14 +38,15 @@ struct Shortfall {
 enum Remedy {
     Person,
     Copying,
-    EndOfGrace,
     /// The holder is offline, which is an incident of its own. It returns, or another member stands in.
     ReturnOrStandIn,
+    EndOfGrace,
 }
 
 impl Shortfalls {
     /// Takes in the current copies, and returns the problems. `grace` is that of this node's retention.
     pub(super) fn update(&mut self, copies: &[AuthorCopies], grace: Duration, now: Instant) -> Vec<Problem> {
+        let grace = grace.min(GRACE_AWAITED_MAX);
         let before = std::mem::take(&mut self.0);
         let mut problems = Vec::new();
         for AuthorCopies { class, author, status, only_ages_differ } in copies {
@@ -53,15 +54,19 @@ impl Shortfalls {
             let known = before.get(&(*class, *author));
             let unchanged = known.filter(|known| known.why == why && known.remedy == remedy);
             let since = unchanged.map_or(now, |known| known.since);
-            // Once reported, it stays a problem until the copies are whole.
-            let is_reported = known.is_some_and(|known| known.is_reported) || now >= since + STALLED_AFTER;
+            let is_reported = match remedy {
+                // A new member declares no ages during its grace, and nothing needs to be done about that.
+                Remedy::EndOfGrace => now >= since + grace + grace.min(AGES_AGREE_WITHIN) + STALLED_AFTER,
+                // Once reported, it stays a problem until the copies are whole.
+                _ => known.is_some_and(|known| known.is_reported) || now >= since + STALLED_AFTER,
+            };
             if is_reported {
                 let detail = format!("the {class} of {} have too few copies: {why}", status.name);
                 let mut problem = Problem::warning(detail, fix);
                 problem.is_urgent = match remedy {
                     Remedy::Person => now >= since + STALLED_AFTER,
                     Remedy::Copying => now >= since + URGENT_AFTER,
-                    Remedy::EndOfGrace => now >= since + grace.min(GRACE_AWAITED_MAX) + AGES_AGREE_WITHIN,
+                    Remedy::EndOfGrace => now >= since + grace + AGES_AGREE_WITHIN,
                     Remedy::ReturnOrStandIn => false,
                 };
                 problems.push(problem);
@@ -158,10 +163,10 @@ mod tests {
         copies[0].status.shortfall = Some("the ages differ".to_owned());
         copies[0].only_ages_differ = true;
         let mut shortfalls = Shortfalls::default();
-        let urgency = [0, 6, 7].map(|hours| {
+        let urgency = [0, 6, 8].map(|hours| {
             let problems = shortfalls.update(&copies, GRACE, start + Duration::from_secs(hours * 3_600));
-            problems.iter().any(|problem| problem.is_urgent)
+            problems.first().map(|problem| problem.is_urgent)
         });
-        assert_eq!(urgency, [false, false, true]);
+        assert_eq!(urgency, [None, None, Some(true)]);
     }
 }

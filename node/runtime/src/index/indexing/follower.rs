@@ -305,7 +305,7 @@ impl Follower {
         if before == 0 {
             self.progress.rebuilds.fetch_add(1, Ordering::Relaxed);
         }
-        let begun = Instant::now();
+        let begun = std::time::Instant::now();
         let mut logged = begun;
         let mut is_slow = false;
         catch_up(&mut partitions, &*self.store, to, &mut |done, _| {
@@ -315,7 +315,7 @@ impl Follower {
                 self.progress.rebuilt_percent.store(percent.min(99), Ordering::Relaxed);
             }
             if logged.elapsed() >= PROGRESS_EVERY && !self.has_retired {
-                logged = Instant::now();
+                logged = std::time::Instant::now();
                 is_slow = true;
                 tracing::warn!("index: rebuilding, {percent} %");
             }
