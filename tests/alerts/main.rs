@@ -10,6 +10,7 @@ mod escalation;
 mod executor;
 mod explain;
 mod explain_activity;
+mod history;
 mod lifecycle;
 mod mail;
 mod missed;

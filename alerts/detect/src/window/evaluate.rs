@@ -117,8 +117,7 @@ impl Windows {
         self.rules.iter().filter_map(|(rule, judged)| {
             let plan = &judged.plan;
             let whole = judged.floor.max(judged.cut.0.saturating_add(1));
-            let looks_back = plan.detects_absence || !matches!(plan.window.test, WindowTest::Figure(..));
-            let reach = if looks_back { plan.reach() } else { 1 };
+            let reach = if plan.looks_back() { plan.reach() } else { 1 };
             let has_refused = judged.last_refused >= plan.complete(self.now);
             (has_refused || whole > plan.floor(self.now).max(plan.complete(self.now) - reach)).then_some(rule.as_str())
         })
@@ -193,6 +192,18 @@ impl Windows {
     pub fn is_overdue(&self, partial: &Partial) -> bool {
         let Some(RuleState { plan, .. }) = self.rules.get(&partial.rule) else { return false };
         partial.start <= plan.start(plan.reported_from(self.now)) && !plan.window.test.is_shortfall()
+    }
+
+    /// Whether an episode that began at `start` is too old to be reported here, or will be within hours.
+    pub fn is_bygone(&self, rule: &str, start: Timestamp) -> bool {
+        let Some(RuleState { plan, .. }) = self.rules.get(rule) else { return false };
+        start <= plan.start(plan.reported_from(self.now) + plan.lasts / 8)
+    }
+
+    /// Returns the time from which earlier counts decide on an episode; `None` if only its own do.
+    pub fn compared_from(&self, episode: &Episode) -> Option<Timestamp> {
+        let plan = &self.rules.get(&episode.rule)?.plan;
+        plan.looks_back().then(|| plan.start(episode.from.0.div_euclid(plan.window.span) - plan.reach()))
     }
 
     /// Whether a partial is ignored because its window is too far ahead of this node's clock.
@@ -467,6 +478,11 @@ impl Plan {
     /// Returns the first window that a result can depend on.
     fn floor(&self, now: Timestamp) -> i64 {
         self.judged_from(now) - self.reach()
+    }
+
+    /// Whether the result of a window depends on earlier ones.
+    fn looks_back(&self) -> bool {
+        self.detects_absence || !matches!(self.window.test, WindowTest::Figure(..))
     }
 
     /// Returns the number of earlier windows that one window's result can depend on.

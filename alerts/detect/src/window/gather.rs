@@ -159,7 +159,7 @@ impl WindowTest {
     }
 
     /// Whether the test is about too few events. That is a state that ends, unlike something that has happened.
-    pub(super) fn is_shortfall(&self) -> bool {
+    pub fn is_shortfall(&self) -> bool {
         let (WindowTest::Figure(_, condition) | WindowTest::Deviation(_, _, condition)) = self else { return false };
         let is_upper_bound = |(comparison, threshold): &(Comparison, f64)| match comparison {
             Comparison::Less | Comparison::LessOrEqual => true,

@@ -49,12 +49,30 @@ impl ClassReader {
         take: Visitor<'_>,
     ) -> Result<ClassReader, StoreError> {
         let (first, upto) = local_seqs.into_inner();
+        let mut reader = ClassReader::since(class, store, first, from);
+        reader.replay_upto(store, upto, from, take)?;
+        Ok(reader)
+    }
+
+    /// Returns a reader for a [replay](ClassReader::replay) in pieces, from the local sequence number `first` on.
+    pub(crate) fn since(class: Class, store: &dyn LogStore, first: u64, from: Timestamp) -> ClassReader {
         // No record is dated more than a few minutes after its block.
         let first = first_sealed_since(store, from.plus_millis(-DAY_MS)).max(first);
-        let mut reader = ClassReader { follower: LogFollower::after(first - 1), ..ClassReader::new(class) };
-        reader.read_blocks(store, upto, |entry| is_recent(store, class, entry, from), take)?;
-        reader.follower = LogFollower::after(upto);
-        Ok(reader)
+        ClassReader { follower: LogFollower::after(first - 1), ..ClassReader::new(class) }
+    }
+
+    /// Replays the next piece, which ends with the local sequence number `upto`.
+    pub(crate) fn replay_upto(
+        &mut self,
+        store: &dyn LogStore,
+        upto: u64,
+        from: Timestamp,
+        take: Visitor<'_>,
+    ) -> Result<(), StoreError> {
+        let class = self.class;
+        self.read_blocks(store, upto, |entry| is_recent(store, class, entry, from), take)?;
+        self.follower = LogFollower::after(upto);
+        Ok(())
     }
 
     /// Visits the new records up to the local sequence number `upto`, and those that have become readable.
@@ -134,14 +152,23 @@ pub(crate) fn is_retry_due(retried_at: &mut Option<Timestamp>, now: Timestamp) -
     true
 }
 
+fn visit(store: &dyn LogStore, class: Class, entry: &BlockEntry, take: Visitor<'_>) -> Result<(), StoreError> {
+    visit_block(store, class, entry.block, &mut |id, record| take(entry.local_seq, id, record))
+}
+
 /// Visits the records of one block. It has none if they were deleted, and gets a new entry if they arrive later.
 #[expect(clippy::disallowed_methods, reason = "audit events and findings stay on every full member")]
-fn visit(store: &dyn LogStore, class: Class, entry: &BlockEntry, take: Visitor<'_>) -> Result<(), StoreError> {
-    let Some(log) = store.log_id(entry.block.log) else { return Ok(()) };
-    let Some((_, records)) = store.body(entry.block, class)? else { return Ok(()) };
+pub(crate) fn visit_block(
+    store: &dyn LogStore,
+    class: Class,
+    block: BlockRef,
+    take: &mut dyn FnMut(EventId, &Record<'_>),
+) -> Result<(), StoreError> {
+    let Some(log) = store.log_id(block.log) else { return Ok(()) };
+    let Some((_, records)) = store.body(block, class)? else { return Ok(()) };
     for (offset, record) in (0..).zip(records.iter()) {
         let Some(record) = record else { continue };
-        take(entry.local_seq, EventId { log, seq: entry.block.seq, class, offset }, &record);
+        take(EventId { log, seq: block.seq, class, offset }, &record);
     }
     Ok(())
 }

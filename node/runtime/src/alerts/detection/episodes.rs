@@ -6,7 +6,7 @@ use vigil_crdt::control::{Control, Erasures};
 use vigil_detect::correlate::Revision;
 use vigil_detect::finding::Cursor;
 use vigil_detect::window::{Learning, Observation, Outage, Partial, Windows, read_partial};
-use vigil_detect::{Correlator, Finding, Rule};
+use vigil_detect::{Correlator, Finding, Rule, RuleKind};
 use vigil_lifecycle::Lifecycle;
 use vigil_model::limits::EPISODE_EVIDENCE_MAX;
 use vigil_model::{Class, Episode, EventId, NodeId, Record, RequestId, Timestamp};
@@ -46,6 +46,16 @@ pub(super) fn read(id: EventId, record: &Record<'_>, me: &NodeId, control: &Cont
     }
     let cursor = Cursor::read(record)?;
     (cursor.log.node == author).then_some(FindingsRecord::Cursor(cursor))
+}
+
+/// An episode with all that only the counts and findings in memory can tell about it.
+pub(super) struct Assessed {
+    pub(super) revision: Revision,
+    pub(super) sole_site: Option<NodeId>,
+    pub(super) authors: BTreeSet<NodeId>,
+    pub(super) observation: Option<Observation>,
+    pub(super) ending: Ending,
+    pub(super) lifecycle: Option<Lifecycle>,
 }
 
 /// Builds episodes according to the active rules.
@@ -154,8 +164,21 @@ impl EpisodeBuilder {
         self.stragglers.premature = previous.stragglers.premature;
     }
 
-    pub(super) fn lifecycle(&self, episode: &Episode) -> Option<Lifecycle> {
-        self.windows.lifecycle(episode)
+    /// Whether a count is old, and no backlog takes it, because its rule is about too few events.
+    pub(super) fn needs_history(&self, partial: &Partial) -> bool {
+        self.is_bygone(&partial.rule, partial.start) && self.is_shortfall(&partial.rule)
+    }
+
+    pub(super) fn is_shortfall(&self, rule: &str) -> bool {
+        self.rule(rule).is_some_and(|rule| matches!(&rule.kind, RuleKind::Window(window) if window.test.is_shortfall()))
+    }
+
+    pub(super) fn is_bygone(&self, rule: &str, start: Timestamp) -> bool {
+        self.windows.is_bygone(rule, start)
+    }
+
+    pub(super) fn compared_from(&self, episode: &Episode) -> Option<Timestamp> {
+        self.windows.compared_from(episode)
     }
 
     pub(super) fn note_outage(&mut self, outage: Outage) {
@@ -166,8 +189,17 @@ impl EpisodeBuilder {
         self.windows.inherit_outages(&previous.windows);
     }
 
-    pub(super) fn observation(&self, episode: &Episode) -> Option<Observation> {
-        self.windows.observation(episode)
+    pub(super) fn assess(&self, mut revision: Revision, control: &Control) -> Assessed {
+        let sole_site = self.attribute(&mut revision, control);
+        let episode = &revision.episode;
+        Assessed {
+            sole_site,
+            authors: self.authors(&revision),
+            observation: self.windows.observation(episode),
+            ending: self.windows.ended_at(episode).map_or(Ending::WhenQuiet, Ending::Ended),
+            lifecycle: self.windows.lifecycle(episode),
+            revision,
+        }
     }
 
     /// Returns the rules that cannot fire yet, by id.
@@ -179,7 +211,7 @@ impl EpisodeBuilder {
     ///
     /// If a full member has an event in it, that becomes the first evidence. Labels are read from there, and a restricted
     /// member could otherwise choose some that a silence matches.
-    pub(super) fn attribute(&self, revision: &mut Revision, control: &Control) -> Option<NodeId> {
+    fn attribute(&self, revision: &mut Revision, control: &Control) -> Option<NodeId> {
         let is_trusted = |event: &EventId| control.is_trusted(&event.log, event.seq);
         let site = revision.episode.evidence.first().filter(|event| !is_trusted(event))?.log.node;
         let held = self.first_events(revision);
@@ -196,7 +228,7 @@ impl EpisodeBuilder {
     }
 
     /// Returns the nodes that have received the events of an episode, unless it lists all events itself.
-    pub(super) fn authors(&self, revision: &Revision) -> BTreeSet<NodeId> {
+    fn authors(&self, revision: &Revision) -> BTreeSet<NodeId> {
         if revision.episode.count <= revision.episode.evidence.len() as u64 {
             return BTreeSet::new();
         }
@@ -205,11 +237,6 @@ impl EpisodeBuilder {
 
     fn first_events(&self, revision: &Revision) -> Option<BTreeMap<NodeId, EventId>> {
         self.windows.first_events(&revision.episode).or_else(|| self.correlator.first_events(revision))
-    }
-
-    /// Returns how the incident of an episode ends.
-    pub(super) fn ending(&self, episode: &Episode) -> Ending {
-        self.windows.ended_at(episode).map_or(Ending::WhenQuiet, Ending::Ended)
     }
 
     pub(super) fn next_evaluation(&self) -> Timestamp {

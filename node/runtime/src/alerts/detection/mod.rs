@@ -4,8 +4,10 @@
 //! ([`LogEvaluator`]). The findings of all nodes, including this one, form episodes ([`EpisodeBuilder`]), which go to
 //! the notifying worker. All state comes from the log: findings are read again at startup.
 
+mod cases;
 mod episodes;
 mod evaluation;
+mod history;
 mod outages;
 mod own_progress;
 mod replay;
@@ -18,23 +20,22 @@ use crossbeam_channel::Sender;
 use tokio::sync::watch;
 use vigil_backend::TailBatch;
 use vigil_crdt::StoreError;
-use vigil_detect::correlate::Revision;
-use vigil_detect::{RuleKind, RuleSet};
+use vigil_detect::RuleSet;
 use vigil_model::{BlockRef, Class, Hash, Timestamp};
 use vigil_respond::Case;
 
 use self::episodes::{EpisodeBuilder, FindingsRecord, read};
 use self::evaluation::LogEvaluator;
+use self::history::{History, Recalled};
 use self::outages::RoundStart;
 use super::context::AlertContext;
-use super::findings::{arrived, received};
+use super::findings::received;
 use super::forwarded::EVENTS_MAX;
-use super::labels::labels;
 use super::outbox::{BUSY, GATHER, Outbox};
 use super::overflow::Overflow;
 use super::rule_health::{Evaluator, Trouble};
 use super::rules::ActiveRules;
-use crate::alerts::roster::{self, PeerWatermarks};
+use crate::alerts::roster::PeerWatermarks;
 use crate::base::class_reader::ClassReader;
 use crate::base::clock;
 use crate::base::worker::Next;
@@ -51,12 +52,17 @@ const LAG_MAX: Duration = Duration::from_secs(60);
 /// It must be short enough not to look like a suspension of the machine.
 const PAUSE_WITHOUT_RULES: Duration = Duration::from_secs(5);
 
-/// What detection tells the notifying worker. The first one has all cases that the log held at the start.
+/// What detection tells the notifying worker. The first one has all cases that the log held at the start, except
+/// the old ones that are still being recalled.
 pub(super) struct Detected {
     /// The rules that new events are evaluated against.
     pub(super) rules: ActiveRules,
     /// The cases that are new or have changed.
     pub(super) cases: Vec<Case>,
+    /// Cases of the past that count only if a notification or a decision shows that they were incidents.
+    pub(super) doubtful: Vec<Case>,
+    /// Whether cases of the past are still to come.
+    pub(super) is_recalling: bool,
     /// The time up to which detection has processed the log.
     pub(super) until: Timestamp,
     pub(super) overflow: Overflow,
@@ -67,6 +73,7 @@ pub(super) struct Detector {
     context: AlertContext,
     evaluator: LogEvaluator,
     episode_builder: EpisodeBuilder,
+    history: History,
     outbox: Outbox,
     /// The last local sequence number processed.
     seen: u64,
@@ -94,6 +101,7 @@ impl Detector {
         let mut detector = Detector {
             evaluator: LogEvaluator::new(active.clone(), RuleSet::new(active.rules.clone()), context.log, 0),
             episode_builder: EpisodeBuilder::new(context.log.node, active, now, context.window_bytes),
+            history: History::default(),
             outbox: Outbox::new(context.admin.core.clone()),
             seen: context.begins_after,
             findings: ClassReader::new(Class::Findings),
@@ -111,6 +119,7 @@ impl Detector {
             detector.episode_builder.note_outage(outage);
         }
         detector.read_log(now)?;
+        detector.begin_pass(|_| true, now);
         Ok(detector)
     }
 
@@ -154,7 +163,7 @@ impl Detector {
     }
 
     fn next(&self, now: Timestamp) -> Next {
-        if self.is_behind() || !self.outbox.is_empty() {
+        if self.is_behind() || !self.outbox.is_empty() || self.history.has_work() {
             return Next::After(BUSY);
         }
         if now.minus(ACTIVE_FOR) < self.active_at {
@@ -176,19 +185,27 @@ impl Detector {
             self.follow_findings(now);
             self.evaluator.flush_if_due(now, &mut self.outbox);
         }
-        let cases = self.changed_cases(now);
+        let Recalled { mut cases, doubtful } = self.recall(now);
+        cases.extend(self.changed_cases(now));
         self.outbox.advance();
 
         let rules = self.evaluator.active();
         let is_fresh =
             |(at, set): (Timestamp, Hash)| set == rules.set && (at..at.plus_millis(REPORT_EVERY_MS)).contains(&now);
-        if cases.is_empty() && self.reported.is_some_and(is_fresh) {
+        if cases.is_empty() && doubtful.is_empty() && self.reported.is_some_and(is_fresh) {
             return None;
         }
         self.reported = Some((now, rules.set));
         *self.context.rules.learning.lock() = self.episode_builder.learning();
         self.note_health(now);
-        Some(Detected { rules: rules.clone(), cases, until: self.upto, overflow: self.episode_builder.overflowing() })
+        Some(Detected {
+            rules: rules.clone(),
+            cases,
+            doubtful,
+            is_recalling: self.history.is_incomplete(),
+            until: self.upto,
+            overflow: self.episode_builder.overflowing(),
+        })
     }
 
     fn note_health(&self, now: Timestamp) {
@@ -227,6 +244,10 @@ impl Detector {
         episode_builder.inherit_outages(&self.episode_builder);
         self.findings = self.read_findings(&mut episode_builder, now)?;
         episode_builder.inherit_backlogs(&mut self.episode_builder);
+        // A new member can receive the counts of a rule before the rule.
+        for rule in active.rules.iter().filter(|rule| self.episode_builder.rule(&rule.id).is_none()) {
+            self.history.request(&rule.id);
+        }
         self.evaluator.finish(now, &mut self.outbox);
         let log = self.context.log;
         let next = self.evaluator.next();
@@ -275,7 +296,7 @@ impl Detector {
 
     /// Adds the findings of all nodes, as far as [`Detector::follow_log`] has come.
     fn follow_findings(&mut self, now: Timestamp) {
-        let Detector { context, episode_builder, findings, seen, .. } = self;
+        let Detector { context, episode_builder, history, findings, seen, .. } = self;
         let control = context.members.snapshot();
         let me = context.log.node;
         let followed =
@@ -284,63 +305,14 @@ impl Detector {
                 Some(FindingsRecord::Partial(partial)) => {
                     episode_builder.add_partial(&partial, &control);
                     episode_builder.note_arrival(&partial);
+                    if episode_builder.needs_history(&partial) {
+                        history.request(&partial.rule);
+                    }
                 }
                 Some(FindingsRecord::Cursor(_)) | None => {}
             });
         if let Err(error) = followed {
             tracing::error!(%error, "detection cannot read findings; retrying");
         }
-    }
-
-    /// Returns the new and changed episodes, with the labels of their evidence.
-    fn changed_cases(&mut self, now: Timestamp) -> Vec<Case> {
-        let mut changed = self.judge_backlogs();
-        let Detector { context, episode_builder, watermarks, upto, .. } = self;
-        let control = context.members.snapshot();
-        changed.extend(episode_builder.update_episodes(&control, now, *upto, || {
-            roster::build(&context.rows, *upto, watermarks);
-            watermarks.clone()
-        }));
-        if changed.is_empty() {
-            return Vec::new();
-        }
-        let look_up = context.evidence.lookups();
-        let case = |mut revision: Revision| {
-            let sole_site = episode_builder.attribute(&mut revision, &control);
-            let authors = episode_builder.authors(&revision);
-            let Revision { episode, late, at_least } = revision;
-            let rule = episode_builder.rule(&episode.rule);
-            let labels = labels(&episode, rule, &look_up, control.erasures(), &context.members);
-            let mut description = rule.map(|rule| rule.description.clone()).unwrap_or_default();
-            let observation = episode_builder.observation(&episode);
-            if let Some(observation) = &observation {
-                let mut sentence = observation.sentence.clone();
-                if !episode.unheard.is_empty() {
-                    let names: Vec<String> = episode.unheard.iter().map(|node| context.members.name(node)).collect();
-                    sentence.push_str(&format!(" The counts of {} may be missing.", names.join(", ")));
-                }
-                description = format!("{sentence}\n{description}").trim_end().to_owned();
-            }
-            let arrived = episode.evidence.last().and_then(|event| arrived(&*context.store, event));
-            // A site that was cut off sealed its events long before their counts arrived here.
-            let is_of_backlog = late && rule.is_some_and(|rule| matches!(rule.kind, RuleKind::Window(_)));
-            let arrived = if is_of_backlog { Some(now) } else { arrived };
-            let ending = episode_builder.ending(&episode);
-            Case {
-                late,
-                at_least,
-                arrived,
-                ending,
-                lifecycle: episode_builder.lifecycle(&episode),
-                sole_site,
-                authors,
-                chart: observation.map(|observation| observation.chart.into()),
-                labelling: labels.labelling,
-                literal_labels: labels.literal,
-                subjects: labels.subjects,
-                ..Case::new(episode, labels.shown, description)
-            }
-        };
-        changed.into_iter().map(case).collect()
     }
 }

@@ -14,9 +14,9 @@ use crate::base::class_reader::ClassReader;
 use crate::base::clock::Instant;
 
 /// How long old counts gather before they are evaluated.
-const GATHER: Duration = Duration::from_secs(3);
+pub(super) const GATHER: Duration = Duration::from_secs(3);
 /// A pass is followed by a pause of so many times its duration, so that current events come first.
-const PAUSE_FACTOR: u32 = 20;
+pub(super) const PAUSE_FACTOR: u32 = 20;
 /// How long before their window the counts that were ahead of the clock are read again.
 const LEAD: Duration = Duration::from_secs(60 * 60);
 /// How long a rule counts as failing after it has left out old counts.

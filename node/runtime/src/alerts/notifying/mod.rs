@@ -91,6 +91,8 @@ pub(crate) struct Responder {
     rule_indexes: BTreeMap<String, usize>,
     /// The memory use that detection last reported.
     overflow: Overflow,
+    /// Whether detection has yet to report some incidents of the past.
+    is_recalling: bool,
     /// The erasures whose values no label holds any more.
     erasures: Erasures,
     watermarks: PeerWatermarks,
@@ -132,6 +134,7 @@ impl Responder {
             rules: ActiveRules::default(),
             rule_indexes: BTreeMap::new(),
             overflow: Overflow::default(),
+            is_recalling: false,
             erasures: Erasures::default(),
             watermarks: PeerWatermarks::new(),
             site_watermarks: PeerWatermarks::new(),
@@ -291,8 +294,14 @@ impl Responder {
         // must be known before they are.
         self.catch_up();
         self.overflow = detected.overflow;
+        self.is_recalling = detected.is_recalling;
         if detected.rules.set != self.rules.set {
             self.change_rules(detected.rules);
+        }
+        for case in detected.doubtful {
+            if self.notifier.memory().has_incident_of(&case) {
+                self.take_case(case);
+            }
         }
         for case in detected.cases {
             if self.notifier.memory().has_incident_of(&case) {

@@ -184,6 +184,9 @@ pub(super) fn report_warnings(responder: &Responder, period: &Range<Timestamp>, 
     if period.start < now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS - SLACK_MS) {
         warnings.push(format!("incidents and pages older than {INCIDENT_DAYS_MAX} days are not counted"));
     }
+    if responder.is_recalling {
+        warnings.push("this node is still reading its older incidents, and some are not counted yet".to_owned());
+    }
     if responder.notifier.memory().is_full() {
         warnings.push("the oldest incidents or actions no longer fit into memory, and are not counted".to_owned());
     }

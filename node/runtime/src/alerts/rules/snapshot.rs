@@ -26,6 +26,8 @@ pub(crate) struct ActiveRules {
     pub(crate) set: Hash,
     /// When the last of them was enabled.
     pub(crate) since: Option<Timestamp>,
+    /// When each was, by its name.
+    pub(crate) activated: Arc<BTreeMap<String, Timestamp>>,
     /// The name of a rule with a duration that earlier releases cannot read.
     pub(crate) with_newer_duration: Option<String>,
     /// The names of those that this node cannot read, and does not run.
@@ -139,9 +141,19 @@ fn read(entries: &BTreeMap<String, Arc<Entry>>, set: Hash) -> (ActiveRules, Arc<
         problems.entry(fault.text.clone()).or_default().push(fault);
     }
     let set_aside = problems.keys().cloned().collect();
-    let since =
-        entries.values().filter(|entry| entry.active().is_some()).filter_map(|entry| entry.latest.activated).max();
-    let active =
-        ActiveRules { rules: rules.into(), groups: groups.into(), set, since, with_newer_duration, set_aside, load };
+    let in_force = entries.iter().filter(|(_, entry)| entry.active().is_some());
+    let activated: BTreeMap<String, Timestamp> =
+        in_force.filter_map(|(name, entry)| Some((name.clone(), entry.latest.activated?))).collect();
+    let since = activated.values().max().copied();
+    let active = ActiveRules {
+        rules: rules.into(),
+        groups: groups.into(),
+        set,
+        since,
+        activated: Arc::new(activated),
+        with_newer_duration,
+        set_aside,
+        load,
+    };
     (active, Arc::new(problems))
 }
