@@ -64,3 +64,29 @@ fn a_node_that_is_suspended_while_it_evaluates_rules_waits_for_the_senders() {
     assert_eq!(incident(site, "web-1"), None);
     site.hurry("the silence is reported after the grace period", |site| incident(site, "web-1").is_some());
 }
+
+#[test]
+fn a_second_restart_does_not_end_the_wait_for_the_senders() {
+    let silent = "title: T\nid: silent\nquery: heartbeat\ngroup-by: host\nwindow: 1m\ngrace: 2m\nwhen: count < 1\n";
+    let clock = TestClock::start();
+    let mut cluster = Cluster::with_clock(&clock, &[("a", "")]);
+    let site = &mut cluster.sites[0];
+    site.post("/v1/rules", &json!({"rules": [{"text": silent}, {"text": RULE}], "activate": true}).to_string());
+    let wait_for_detection = |site: &Site, host: &str| {
+        site.wait("the rules are at work", |site| {
+            tries(site, host, 3);
+            incident(site, host).is_some()
+        });
+    };
+    wait_for_detection(site, "web-2");
+    send(site, "heartbeat", now_millis());
+    site.stop();
+    clock.advance(Duration::from_secs(20 * 60));
+    site.start();
+    site.stop();
+    site.start();
+
+    wait_for_detection(site, "web-3");
+    assert_eq!(incident(site, "web-1"), None);
+    site.hurry("the silence is reported after the grace period", |site| incident(site, "web-1").is_some());
+}

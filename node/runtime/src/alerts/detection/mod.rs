@@ -114,8 +114,8 @@ impl Detector {
             round_began: None,
             context,
         };
-        if let Some(outage) = outages::before_start(&detector.context, now) {
-            tracing::debug!(since = %outage.from, "absence rules wait for their grace period after the start");
+        for outage in outages::before_start(&detector.context, now) {
+            tracing::debug!(from = %outage.from, until = %outage.until, "absence rules allow for this downtime");
             detector.episode_builder.note_outage(outage);
         }
         detector.read_log(now)?;

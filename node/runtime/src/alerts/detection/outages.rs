@@ -1,18 +1,22 @@
 //! Notices when this node could not receive events, so that absence rules do not blame the senders.
 
+use std::cmp::Reverse;
 use std::time::Duration;
 
 use vigil_detect::window::Outage;
-use vigil_model::Timestamp;
+use vigil_model::{BlockRef, Timestamp};
 use vigil_node::Mode;
 
 use crate::alerts::context::AlertContext;
+use crate::base::class_reader::sealed;
 use crate::base::os::cpu;
 
 /// So much time between two rounds that their work does not explain means that the process or its machine was suspended.
 const SUSPENDED_AFTER: Duration = Duration::from_secs(10);
 /// How many times its CPU time the work of a round may take on a busy machine.
 const SLOWDOWN_MAX: u32 = 8;
+/// So many restarts in a row can count as one outage. More must not put off all absence rules for good.
+const RESTARTS_MAX: usize = 16;
 
 /// The beginning of a round of detection.
 #[derive(Clone, Copy)]
@@ -33,12 +37,21 @@ impl RoundStart {
     }
 }
 
-/// Returns the time since the last block of this node's previous process.
-pub(super) fn before_start(context: &AlertContext, now: Timestamp) -> Option<Outage> {
-    let heads = context.store.log_heads();
-    let earlier = heads.iter().filter(|head| head.log.node == context.log.node && head.log != context.log);
-    let from = earlier.map(|head| head.sealed.time()).max()?;
-    Some(Outage { from, until: now })
+/// Returns the times between this node's latest processes, oldest first. The senders may not have caught up after one
+/// before the next began.
+pub(super) fn before_start(context: &AlertContext, now: Timestamp) -> Vec<Outage> {
+    let mut earlier = context.store.log_heads();
+    earlier.retain(|head| head.log.node == context.log.node && head.log != context.log);
+    earlier.sort_by_key(|head| Reverse(head.sealed.time()));
+    let mut outages = Vec::new();
+    let mut until = now;
+    for head in earlier.iter().take(RESTARTS_MAX) {
+        outages.push(Outage { from: head.sealed.time(), until });
+        let Some(began) = sealed(&*context.store, BlockRef { log: head.number, seq: 0 }) else { break };
+        until = began;
+    }
+    outages.reverse();
+    outages
 }
 
 /// Returns the time between the beginnings of two rounds, if the node was suspended or full during it.
