@@ -127,7 +127,7 @@ fn a_recalled_rule_remembers_what_came_before_the_thirty_days() {
     let site = &mut cluster.sites[0];
     activate(site, &[RULE, NEW_USER]);
     raise_an_incident(site, &clock);
-    for (user, days_to_next) in [("ada", 5), ("ben", 9), ("ben", 1), ("ada", 1), ("cleo", 24)] {
+    for (user, days_to_next) in [("ada", 5), ("ben", 9), ("ben", 1), ("ada", 1), ("cleo", 12), ("cleo", 12)] {
         send(site, "login", user, clock.now());
         site.stop();
         clock.advance(days_to_next * DAY);

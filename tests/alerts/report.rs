@@ -52,3 +52,21 @@ fn the_report_ranks_errors_rules_services_and_pages_and_reaches_a_receiver() {
     activate("/v1/documents/workflows/weekly", "{name: Weekly, schedule: 2s, workflow: [{report: list}]}");
     site.wait("a workflow sends it", |_| scheduled.got().iter().any(|it| it.to_string().contains("work took 2.00 s")));
 }
+
+#[test]
+fn a_report_says_that_it_lacks_the_pages_of_a_changed_rule() {
+    let receiver = Receiver::start();
+    let (_place, mut cluster) = receiver.watched(1, &[RULE]);
+    let site = &mut cluster.sites[0];
+    tries(site, "web-1", 3);
+    site.wait("the page is recorded", |site| is_notified(site, "web-1"));
+    assert_eq!(get(site, "/v1/oncall/report")["warnings"], json!([]));
+
+    let raised = RULE.replace("count >= 3", "count >= 5");
+    site.post("/v1/rules", &json!({"rules": [{"text": raised}], "activate": true}).to_string());
+    site.stop();
+    site.start();
+    site.wait("it warns", |site| {
+        get(site, "/v1/oncall/report")["warnings"].to_string().contains("some pages are not counted")
+    });
+}

@@ -36,6 +36,7 @@ mod sites;
 mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Arc;
 
 use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
@@ -266,6 +267,13 @@ impl Incidents {
                 && old.withdrawn == new.withdrawn
                 && old.due <= new.due
         })
+    }
+
+    /// Whether a notification of this period is about an incident that is not known, as after a change of its rule.
+    pub fn lacks_notified_incident(&self, period: &Range<Timestamp>) -> bool {
+        let actions = self.actions.values().map(|recorded| &recorded.action);
+        let sent = actions.filter(|action| period.contains(&action.at) && matches!(action.kind, ActionKind::Sent(_)));
+        sent.flat_map(|action| action.incidents()).any(|name| self.cases_of(name).is_empty())
     }
 
     /// Every notification that is known to have failed, oldest first.

@@ -184,11 +184,14 @@ pub(super) fn report_warnings(responder: &Responder, period: &Range<Timestamp>, 
     if period.start < now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS - SLACK_MS) {
         warnings.push(format!("incidents and pages older than {INCIDENT_DAYS_MAX} days are not counted"));
     }
+    let memory = responder.notifier.memory();
     if responder.is_recalling {
         warnings.push("this node is still reading its older incidents, and some are not counted yet".to_owned());
-    }
-    if responder.notifier.memory().is_full() {
+    } else if memory.is_full() {
         warnings.push("the oldest incidents or actions no longer fit into memory, and are not counted".to_owned());
+    } else if memory.lacks_notified_incident(period) {
+        let unknown = "some pages are not counted, because this node does not know their incidents";
+        warnings.push(format!("{unknown}; their rules may have been changed or deactivated"));
     }
     for member in responder.context.rows.missing(None).into_iter().filter(vigil_backend::Missing::is_offline) {
         warnings.push(format!("{} is unreachable, so its latest pages are not counted", member.node));
