@@ -1,11 +1,11 @@
 //! Tests that a member hands over its events before it is removed or leaves, or that the loss is stated.
 
-use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use vigil_tests::{Cluster, Site, run};
 
 use crate::events;
+use crate::remote::failures::{freeze, signal};
 
 const EVENTS: u64 = 2_000;
 
@@ -26,11 +26,6 @@ fn with_unsent_events() -> Cluster {
 
 fn make_room(site: &Site) {
     std::fs::remove_file(site.dir.join("ballast")).expect("it is there");
-}
-
-fn signal(site: &Site, name: &str) {
-    let sent = Command::new("kill").args([format!("-{name}"), site.node().pid().to_string()]).status();
-    assert!(sent.expect("kill exists").success());
 }
 
 pub(crate) fn wait_until_paused(site: &Site) {
@@ -73,11 +68,11 @@ fn removal_names_the_changes_that_it_voids() {
         let removal = scope.spawn(move || client.delete("/v1/peers/site-b").expect("reachable"));
         wait_until_paused(b);
         // The pause ends when the removing node stops repeating its request.
-        signal(a, "STOP");
+        signal(a, "-STOP");
         let hold = r#"{"name":"case-7","reason":"asked"}"#;
         b.wait("it accepts changes again", |site| site.post("/v1/privacy/holds", hold).0 == 200);
         make_room(a);
-        signal(a, "CONT");
+        signal(a, "-CONT");
         removal.join().expect("the request ends").json()
     });
     let warning = removed["warning"].as_str().unwrap_or_default();
@@ -129,6 +124,17 @@ fn removing_an_offline_member_says_what_may_be_lost() {
     let a = &cluster.sites[0];
     a.wait("it is offline", |site| site.peer("site-b").is_some_and(|peer| peer["state"] == "offline"));
     let removed = run(&["peers", "remove", "site-b", "-y", "--url", &a.node().url]);
+    let said = String::from_utf8_lossy(&removed.stderr);
+    assert!(removed.status.success() && said.contains("loses whatever it accepted after"), "{said}");
+}
+
+#[test]
+fn a_member_that_has_only_just_stopped_is_removed_like_an_offline_one() {
+    let cluster = Cluster::start(2);
+    cluster.wait_in_step();
+    freeze(&cluster.sites[1]);
+    let removed = run(&["peers", "remove", "site-b", "-y", "--url", &cluster.sites[0].node().url]);
+    signal(&cluster.sites[1], "-CONT");
     let said = String::from_utf8_lossy(&removed.stderr);
     assert!(removed.status.success() && said.contains("loses whatever it accepted after"), "{said}");
 }

@@ -20,6 +20,8 @@ use crate::base::writing::message::{CoreMessage, send_to_core};
 use crate::base::{clock, wait};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// How long the last messages of a member that has stopped may still be arriving.
+const IN_FLIGHT_MAX: Duration = Duration::from_secs(1);
 /// Number of voided changes that a warning names.
 const VOIDED_NAMED_MAX: usize = 20;
 
@@ -46,8 +48,10 @@ impl Membership {
             return Ok(self.not_drained(&member, "was not drained", &undrained));
         }
         let is_reachable = member == self.identity.log.node || self.rows.is_reachable(&member);
+        let begun = clock::now();
         match self.wait_for_drain(member, is_reachable, trusted).await {
-            Outcome::Stalled { undrained, doubted } if is_reachable => {
+            // A member that has just stopped seems reachable for a few seconds.
+            Outcome::Stalled { undrained, doubted } if is_reachable && !self.is_silent_since(&member, begun) => {
                 let message = match self.count_events(&undrained) {
                     0 => format!("{name} has not confirmed what it holds, so its latest events could be lost"),
                     events => format!(
@@ -86,6 +90,11 @@ impl Membership {
                 Ok(Handover { warning, ..Handover::default() })
             }
         }
+    }
+
+    fn is_silent_since(&self, member: &NodeId, time: Timestamp) -> bool {
+        let is_peer = *member != self.identity.log.node;
+        is_peer && self.rows.last_contact(member).is_some_and(|at| at <= time.plus(IN_FLIGHT_MAX))
     }
 
     /// Returns the end of a sentence that names the members whose copies were not counted; empty if there are none.
