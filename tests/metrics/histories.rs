@@ -17,6 +17,10 @@ fn files_in(site: &Site, folder: &str) -> usize {
 #[test]
 fn every_day_of_an_imported_year_is_found_on_every_member() {
     let cluster = Cluster::asking_members(&[("site", ""), ("edge", "profile: edge\n")]);
+    // Until then it writes the format that earlier releases can read.
+    cluster.sites[0].wait("it knows the edge node's release", |site| {
+        site.peer("edge").is_some_and(|peer| peer["version"].as_str().is_some_and(|version| !version.is_empty()))
+    });
     let hours = (-4_000..4_000).map(|hour| (NOON + hour * 3_600_000, hour as f64));
     cluster.sites[0].client().remote_write(&[Series::new("level", &[]).samples(hours)]);
     cluster.sites[0].node().wait_indexed();
