@@ -44,13 +44,23 @@ impl Node {
         if !is_indexed || self.reopening.is_under_way() || self.retiring.is_busy() {
             return;
         }
-        let wanted = |BodyRanges { log, class, seqs }| {
+        let mut needed = dropped.into_iter().map(|BodyRanges { log, class, seqs }| {
             let needless = ranges::union(&self.control.expired(&log, class), &self.control.archived(&log, class));
-            let seqs = ranges::subtract(&seqs, &needless);
-            let is_due = self.wants_back(&log, class) && self.handovers.leaving(&log, class).is_empty();
-            (is_due && !seqs.is_empty()).then_some(BodyRanges { log, class, seqs })
+            BodyRanges { log, class, seqs: ranges::subtract(&seqs, &needless) }
+        });
+        let is_due = |BodyRanges { log, class, seqs }: &BodyRanges| {
+            !seqs.is_empty() && self.wants_back(log, *class) && self.handovers.leaving(log, *class).is_empty()
         };
-        let next = self.reopening.failed.clone().or_else(|| dropped.into_iter().find_map(wanted));
+        let next = match self.reopening.failed.clone() {
+            // What a reopening leaves out counts as deleted by a rule, so a retry must include what was dropped since.
+            Some(mut retry) => {
+                if let Some(current) = needed.find(|it| (it.log, it.class) == (retry.log, retry.class)) {
+                    retry.seqs = ranges::union(&retry.seqs, &current.seqs);
+                }
+                Some(retry)
+            }
+            None => needed.find(is_due),
+        };
         effects.extend(next.clone().map(Effect::Reopen));
         self.reopening.under_way = next;
     }
