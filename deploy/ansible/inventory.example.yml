@@ -5,7 +5,7 @@ vigil:
     site-b: {ansible_host: site-b.example.com}
     site-c: {ansible_host: site-c.example.com}
   vars:
-    vigil_package: vigil_0.2.0_amd64.deb
+    vigil_package: vigil_0.3.0_amd64.deb
     vigil_settings:
       storage: {max_disk: 200GiB}
     # Keep the values in a vault. Make each with `openssl rand -hex 32`, and put vigil_token_ before those of tokens.

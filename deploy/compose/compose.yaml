@@ -1,7 +1,7 @@
 # Three nodes that form one cluster:
 #
 #   ./create-secrets
-#   IMAGE=registry.example.com/vigil:0.2.0 docker compose up --detach --wait
+#   IMAGE=registry.example.com/vigil:0.3.0 docker compose up --detach --wait
 #
 # Then sign in at http://localhost:8080 as `admin`, with the password in secrets/admin-password.
 name: vigil

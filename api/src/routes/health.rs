@@ -72,7 +72,7 @@ pub(super) fn routes(api: &mut Routes) {
                 "name": "laptop-7f3a", "node": "aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypq",
                 "cluster": "aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypq",
                 "log": "aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypq.aaaqeayeaudaocajbifqydiob4",
-                "version": "0.2.0", "data_dir": "/var/lib/vigil", "started": "2026-01-31T12:00:00Z", "uptime_s": 60,
+                "version": "0.3.0", "data_dir": "/var/lib/vigil", "started": "2026-01-31T12:00:00Z", "uptime_s": 60,
                 "mode": "ok", "mode_code": "ok", "warnings": [],
                 "storage": {
                     "events": 41223, "blocks": 90, "arrival": 90, "disk_bytes": 1048576, "max_disk": null,

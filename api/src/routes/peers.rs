@@ -47,7 +47,7 @@ pub(super) fn routes(api: &mut Routes) {
                 "behind_blocks": 40, "behind_exact": true, "ahead_events": 0, "ahead_blocks": 0,
                 "oldest_missing": "2026-01-31T11:56:50Z", "last_heard": "2026-01-31T11:59:59Z",
                 "last_heard_ms": 1000, "rtt_ms": 84.5, "path": "quic 10.0.0.5:7701",
-                "addresses": ["10.0.0.5:7701"], "version": "0.2.0", "received_bytes": 9100000, "sent_bytes": 12000,
+                "addresses": ["10.0.0.5:7701"], "version": "0.3.0", "received_bytes": 9100000, "sent_bytes": 12000,
                 "eta_s": 12, "faults": {}, "words": "", "since": "2026-01-30T08:00:00Z"
             }]
         }));
@@ -120,7 +120,7 @@ pub(super) fn routes(api: &mut Routes) {
                 "reason": "removed by site-a", "profile": "full", "role": "full", "behind_events": 0,
                 "behind_blocks": 0, "behind_exact": true, "ahead_events": 0, "ahead_blocks": 0, "oldest_missing": null,
                 "last_heard": "2026-01-31T11:59:59Z", "last_heard_ms": 1000, "rtt_ms": 84.5,
-                "path": "quic 10.0.0.5:7701", "addresses": ["10.0.0.5:7701"], "version": "0.2.0",
+                "path": "quic 10.0.0.5:7701", "addresses": ["10.0.0.5:7701"], "version": "0.3.0",
                 "received_bytes": 9100000, "sent_bytes": 12000, "eta_s": null, "faults": {}, "words": "",
                 "since": "2026-01-30T08:00:00Z", "drained": true, "lost_events": 0, "warning": ""
             }),
@@ -135,7 +135,7 @@ fn peer_response(response: &mut Content) {
         "reason": "", "profile": "full", "role": "full", "behind_events": 18204, "behind_blocks": 40,
         "behind_exact": true, "ahead_events": 0, "ahead_blocks": 0, "oldest_missing": "2026-01-31T11:56:50Z",
         "last_heard": "2026-01-31T11:59:59Z", "last_heard_ms": 1000, "rtt_ms": 84.5, "path": "quic 10.0.0.5:7701",
-        "addresses": ["10.0.0.5:7701"], "version": "0.2.0", "received_bytes": 9100000, "sent_bytes": 12000,
+        "addresses": ["10.0.0.5:7701"], "version": "0.3.0", "received_bytes": 9100000, "sent_bytes": 12000,
         "eta_s": 12, "faults": {}, "words": "", "since": "2026-01-30T08:00:00Z"
     }));
 }

@@ -96,7 +96,7 @@ pub(super) fn document(routes: Vec<Described>) -> Value {
         "openapi": "3.1.0",
         "info": {
             "title": "Vigil",
-            "version": "0.2.0",
+            "version": "0.3.0",
             "summary": "HTTP API of a node of the peer-replicated log store",
             "description": INTRODUCTION,
         },

@@ -15,7 +15,7 @@ use vigil_tests::{Client, Release, Site, namespaces, releases_are_available, vig
 use self::hosts::{Hosts, NAMES, add_settings, edit_executor, history, repair, sabotage, systemctl};
 
 const OLD: &str = "0.1.0+3";
-const NEW: &str = "0.2.0+4";
+const NEW: &str = "0.3.0+5";
 
 /// Sends numbered events to a node until it is told to stop. Returns the numbers that were acknowledged.
 fn send_events(client: Client, name: &'static str, stop: Arc<AtomicBool>) -> JoinHandle<BTreeSet<u64>> {

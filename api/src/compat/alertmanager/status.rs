@@ -29,7 +29,7 @@ pub(super) fn routes(api: &mut Routes) {
         op.response(200).any_json().about("Version and node name").example(json_text!({
             "cluster": { "name": "site-a", "status": "ready", "peers": [] },
             "versionInfo": {
-                "version": "0.25.0", "revision": "vigil 0.2.0", "branch": "", "buildUser": "", "buildDate": "",
+                "version": "0.25.0", "revision": "vigil 0.3.0", "branch": "", "buildUser": "", "buildDate": "",
                 "goVersion": ""
             },
             "config": { "original": "# …" }, "uptime": "2026-01-31T12:00:00.000Z"

@@ -14,7 +14,7 @@ pub(super) fn routes(api: &mut Routes) {
     api.get("/loki/api/v1/status/buildinfo", Need::Read, buildinfo, |op| {
         op.id("lokiBuildInfo").summary("Loki: get the emulated Loki version");
         op.response(200).json::<AnyObject>().about("The version").example(json_text!({
-            "version": "3.5.0", "revision": "vigil-0.2.0", "branch": "vigil", "buildDate": "", "buildUser": "",
+            "version": "3.5.0", "revision": "vigil-0.3.0", "branch": "vigil", "buildDate": "", "buildUser": "",
             "goVersion": ""
         }));
     });

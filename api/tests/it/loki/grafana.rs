@@ -25,7 +25,7 @@ async fn save_and_test() {
     assert_eq!(node.get("/ready").await.text(), "ready\n");
     assert_eq!(node.get("/loki/api/v2alpha/tail").await.status, 404);
     expect![[r#"
-        {"branch":"vigil","buildDate":"","buildUser":"","goVersion":"","revision":"vigil-0.2.0","version":"3.5.0"}"#]]
+        {"branch":"vigil","buildDate":"","buildUser":"","goVersion":"","revision":"vigil-0.3.0","version":"3.5.0"}"#]]
     .assert_eq(&node.get("/loki/api/v1/status/buildinfo").await.json().to_string());
 }
 

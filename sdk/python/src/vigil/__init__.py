@@ -10,7 +10,7 @@ from vigil.core.exceptions import AuditError, ComplianceError, ConfigurationErro
 from vigil.evidence.verification import Verification, verify
 from vigil.query import AuditQuery
 
-__version__ = "0.2.0"
+__version__ = "0.3.0"
 
 __all__ = [
     "AuditContext",

@@ -10,7 +10,7 @@ const EARLIER_RELEASES: &str = "0.1.0";
 /// The version of `375b0c6`.
 const THIRD_RELEASE: &str = "0.1.0+3";
 /// The build metadata counts the releases, which tells this one from the earlier ones.
-pub const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+4");
+pub const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+5");
 
 /// Whether a version is that of `d8d5714` or an earlier release.
 pub(crate) fn is_outdated(version: &str) -> bool {
