@@ -1,14 +1,14 @@
 //! The HTTP client that tests use to call a node.
 
-use std::time::Duration;
-
-use serde_json::Value;
+use serde_json::{Value, json};
 use ureq::SendBody;
 use ureq::config::ConfigBuilder;
 use ureq::http::header::AUTHORIZATION;
 use ureq::http::{HeaderValue, Request};
 use ureq::middleware::MiddlewareNext;
 use ureq::typestate::AgentScope;
+
+use crate::eventually::TIME_LIMIT;
 
 /// An HTTP client of one node.
 #[derive(Clone)]
@@ -45,6 +45,17 @@ impl Answer {
         serde_json::from_str(&self.text).unwrap_or_else(|error| panic!("{error} in: {}", self.text))
     }
 
+    /// Whether this is a success that admits no gap, in any of the ways that the front ends have for that.
+    pub fn is_whole(&self) -> bool {
+        let body: Value = serde_json::from_str(&self.text).unwrap_or_default();
+        let is_empty = |field: &str| body[field].is_null() || body[field] == json!([]);
+        let is_partial = body["complete"] == false
+            || self.header("x-vigil-complete") == Some("false")
+            || self.header("x-vigil-partial-reason").is_some()
+            || self.text.contains("vigil.warning");
+        self.status == 200 && is_empty("missing") && is_empty("warnings") && !is_partial
+    }
+
     /// A header's value.
     pub fn header(&self, name: &str) -> Option<&str> {
         self.headers.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
@@ -52,7 +63,7 @@ impl Answer {
 }
 
 fn configuration() -> ConfigBuilder<AgentScope> {
-    ureq::Agent::config_builder().http_status_as_error(false).timeout_global(Some(Duration::from_secs(120)))
+    ureq::Agent::config_builder().http_status_as_error(false).timeout_global(Some(TIME_LIMIT))
 }
 
 impl Client {

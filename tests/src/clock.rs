@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use tempfile::NamedTempFile;
 
-use crate::Site;
+use crate::{Site, barrier};
 
 /// A clock that several nodes can share. Between its jumps, it runs like the real one.
 #[derive(Clone)]
@@ -18,19 +18,25 @@ impl TestClock {
     pub fn start() -> TestClock {
         let file = NamedTempFile::new().expect("a place for tests");
         let clock = TestClock { file: Arc::new(file), offset: Arc::default() };
-        clock.advance(Duration::ZERO);
+        clock.move_by(Duration::ZERO);
         clock
     }
 
     /// Returns a clock that shows the same time, and jumps by itself.
     pub fn split_off(&self) -> TestClock {
         let clock = TestClock::start();
-        clock.advance(*self.offset.lock().expect("no jump has panicked"));
+        clock.move_by(*self.offset.lock().expect("no jump has panicked"));
         clock
     }
 
-    /// Jumps by whole seconds. Every later request sees the new time.
+    /// Jumps by whole seconds, and waits until the nodes have done what became due.
+    #[track_caller]
     pub fn advance(&self, time: Duration) {
+        self.move_by(time);
+        barrier::after_change();
+    }
+
+    fn move_by(&self, time: Duration) {
         let mut offset = self.offset.lock().expect("no jump has panicked");
         *offset += time;
         std::fs::write(self.file.path(), offset.as_secs().to_string()).expect("writable");
@@ -49,15 +55,15 @@ impl TestClock {
 }
 
 impl Site {
-    /// Like [`Site::wait`], while its [`TestClock`] runs about ten times as fast.
-    pub fn hurry(&self, what: &str, so: impl Fn(&Site) -> bool) {
+    /// Like [`Site::wait`], while its [`TestClock`] gains a second after each attempt.
+    #[track_caller]
+    pub fn hurry(&self, what: &str, holds: impl Fn(&Site) -> bool) {
         let clock = self.clock.as_ref().expect("the site has a test clock");
         self.wait(what, |site| {
-            if so(site) {
+            if holds(site) {
                 return true;
             }
             clock.advance(Duration::from_secs(1));
-            std::thread::sleep(Duration::from_millis(80));
             false
         });
     }

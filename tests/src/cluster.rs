@@ -1,19 +1,17 @@
 //! A test cluster of real nodes on loopback, with helpers to join them and wait until they converge.
 
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::client::Client;
+use crate::barrier;
+use crate::client::{Answer, Client};
 use crate::clock::TestClock;
+use crate::eventually::{accepted, eventually};
 use crate::ports::free_port;
 use crate::process::{Exit, NodeOptions, NodeProcess, run};
 use crate::releases::Release;
-
-/// Timeout for nodes to converge. Generous, since the machine may be busy.
-pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(120);
 
 /// Most tests find out what a node stores by querying it, so a site answers alone unless the test says otherwise.
 const REMOTE_QUERIES: &str = "VIGIL_QUERY__REMOTE";
@@ -88,7 +86,8 @@ impl Site {
         self.options.environment.retain(|(name, _)| name != REMOTE_QUERIES);
     }
 
-    /// Starts it and waits until it is ready.
+    /// Starts it, and waits until it is ready and the nodes have settled.
+    #[track_caller]
     pub fn start(&mut self) {
         assert!(self.process.is_none(), "a site runs once");
         self.process = Some(NodeProcess::start_with(&self.dir, &self.options));
@@ -105,9 +104,11 @@ impl Site {
         NodeProcess::refused(&self.dir, &self.options)
     }
 
-    /// Waits until it is ready.
+    /// Waits until a site that was [spawned](Site::spawn) is ready, and the nodes have settled.
+    #[track_caller]
     pub fn wait_ready(&self) {
-        self.wait("it is ready", |site| site.client().get("/readyz", &[]).is_ok_and(|answer| answer.status == 200));
+        self.wait("it is ready", |site| site.node().is_ready());
+        barrier::after_change();
     }
 
     /// Its HTTP address as `HOST:PORT`, also while it does not run.
@@ -127,15 +128,13 @@ impl Site {
         self.start();
     }
 
-    /// Stops it as a service manager does.
+    /// Stops it as a service manager does, and waits until the other nodes have settled.
+    #[track_caller]
     pub fn stop(&mut self) -> Exit {
-        let exit = self.process.take().expect("only a running site is stopped").stop();
-        // The process can end before its peers have refreshed their view of who is connected.
-        std::thread::sleep(Duration::from_millis(150));
-        exit
+        self.process.take().expect("only a running site is stopped").stop()
     }
 
-    /// Kills the process without a graceful shutdown.
+    /// Kills the process without a graceful shutdown. The other nodes take seconds to notice, and nothing waits for that.
     pub fn kill(&mut self) {
         self.process.take().expect("only a running site is killed").kill();
     }
@@ -187,7 +186,8 @@ impl Site {
         self.post("/v1/join", &serde_json::json!({ "target": target }).to_string())
     }
 
-    /// Joins with a ticket and waits until the node is back.
+    /// Joins with a ticket, and waits until the node is back and the nodes have settled.
+    #[track_caller]
     pub fn join_by(&self, ticket: &str) {
         // On a busy machine, the inviter may not answer in time.
         let is_answered = |(_, body): &(u16, Value)| body["error"]["code"] != "unreachable";
@@ -196,6 +196,7 @@ impl Site {
         self.wait("the node is back in the new cluster", |site| {
             site.cluster().is_some_and(|cluster| cluster["cluster"] == body["cluster"])
         });
+        barrier::after_change();
     }
 
     /// POSTs JSON. Returns status and body.
@@ -231,13 +232,12 @@ impl Site {
         self.client().get("/v1/rules", &[]).map_or(Value::Null, |answer| answer.json()["set"].clone())
     }
 
-    /// Waits until the condition holds. On timeout, panics with the node's output.
-    pub fn wait(&self, what: &str, so: impl Fn(&Site) -> bool) {
-        let begun = Instant::now();
-        while !so(self) {
-            assert!(begun.elapsed() < TIME_LIMIT, "{what}: not within {TIME_LIMIT:?}\n{}", self.node().printed());
-            std::thread::sleep(Duration::from_millis(20));
-        }
+    /// Returns the first answer that [is whole](Answer::is_whole). On a busy machine, any member can seem to be offline
+    /// for a moment. The answer may lag behind the other members by a few seconds, so wait for their headers first.
+    #[track_caller]
+    pub fn whole_answer(&self, path: &str, parameters: &[(&str, &str)]) -> Value {
+        let ask = |site: &Site| site.client().get(path, parameters).expect("the node is reachable");
+        self.wait_for(&format!("{path} {parameters:?} is whole"), ask, Answer::is_whole).json()
     }
 }
 
@@ -350,29 +350,21 @@ impl Cluster {
     }
 
     /// Waits until all running sites have the same frontier, and none lacks anything that the others have.
+    #[track_caller]
     pub fn wait_in_step(&self) {
         self.wait_same(frontier);
     }
 
     /// Waits until all running sites have the same headers, regardless of bodies.
+    #[track_caller]
     pub fn wait_same_headers(&self) {
         self.wait_same(|site| site.cluster().map(|cluster| cluster["frontier"].clone()));
     }
 
+    #[track_caller]
     fn wait_same(&self, frontier: impl Fn(&Site) -> Option<Value>) {
-        let begun = Instant::now();
-        loop {
-            let frontiers: Vec<Option<Value>> = self.running().map(&frontier).collect();
-            if frontiers.iter().all(|frontier| frontier.is_some() && *frontier == frontiers[0]) {
-                return;
-            }
-            assert!(
-                begun.elapsed() < TIME_LIMIT,
-                "not in step within {TIME_LIMIT:?}: {frontiers:?}\n{}",
-                self.printed()
-            );
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        let are_equal = |all: &Vec<Option<Value>>| all.iter().all(|one| one.is_some() && *one == all[0]);
+        eventually("the frontiers are equal", || accepted(self.running().map(&frontier).collect(), are_equal));
     }
 
     /// Stops all sites, and calls `act` for each with its index while no other one runs. Then starts all again.

@@ -1,39 +1,94 @@
-//! Waits for answers that may still be converging. On a busy machine, any member can seem to be offline for a moment.
+//! Waits for a state. This file has the only polling loop and the only deadline of the tests.
 
-use std::fmt::Debug;
+use std::fmt::{Debug, Display};
 use std::time::{Duration, Instant};
 
-use serde_json::{Value, json};
+use crate::Site;
 
-use crate::cluster::TIME_LIMIT;
-use crate::{Answer, Site};
+/// How long a test waits for anything. It is generous, since the machine may be busy, and only a failing test uses it up.
+pub const TIME_LIMIT: Duration = Duration::from_secs(120);
 
-impl Answer {
-    /// Whether this is a success that admits no gap, in any of the ways that the front ends have for that.
-    pub fn is_whole(&self) -> bool {
-        let body: Value = serde_json::from_str(&self.text).unwrap_or_default();
-        let is_empty = |field: &str| body[field].is_null() || body[field] == json!([]);
-        let is_partial = body["complete"] == false
-            || self.header("x-vigil-complete") == Some("false")
-            || self.header("x-vigil-partial-reason").is_some()
-            || self.text.contains("vigil.warning");
-        self.status == 200 && is_empty("missing") && is_empty("warnings") && !is_partial
+/// The pauses between attempts grow with the time waited, so that a short wait ends promptly and a long one is cheap.
+const SHORTEST_PAUSE: Duration = Duration::from_millis(5);
+const LONGEST_PAUSE: Duration = Duration::from_millis(50);
+
+/// What one attempt of [`eventually`] has found.
+pub trait Observation {
+    type Value;
+
+    /// Returns the awaited value, or describes what was found instead.
+    fn into_result(self) -> Result<Self::Value, String>;
+}
+
+impl Observation for bool {
+    type Value = ();
+
+    fn into_result(self) -> Result<(), String> {
+        if self { Ok(()) } else { Err("false".to_owned()) }
     }
 }
 
+impl<T> Observation for Option<T> {
+    type Value = T;
+
+    fn into_result(self) -> Result<T, String> {
+        self.ok_or_else(|| "nothing".to_owned())
+    }
+}
+
+impl<T, E: Display> Observation for Result<T, E> {
+    type Value = T;
+
+    fn into_result(self) -> Result<T, String> {
+        self.map_err(|found| found.to_string())
+    }
+}
+
+/// Repeats `attempt` until it returns `true`, `Some` or `Ok`, and returns the value inside.
+///
+/// After [`TIME_LIMIT`], it panics with `what` and the last error. The nodes of a test that panics print their output.
+#[track_caller]
+pub fn eventually<O: Observation>(what: &str, mut attempt: impl FnMut() -> O) -> O::Value {
+    let begun = Instant::now();
+    loop {
+        match attempt().into_result() {
+            Ok(value) => return value,
+            Err(found) => assert!(begun.elapsed() < TIME_LIMIT, "{what}: not within {TIME_LIMIT:?}; found {found}"),
+        }
+        std::thread::sleep((begun.elapsed() / 10).clamp(SHORTEST_PAUSE, LONGEST_PAUSE));
+    }
+}
+
+/// Returns the value if it is accepted. Otherwise the error shows it, for the message of [`eventually`].
+pub fn accepted<T: Debug>(value: T, accept: impl FnOnce(&T) -> bool) -> Result<T, String> {
+    if accept(&value) { Ok(value) } else { Err(format!("{value:?}")) }
+}
+
+/// Shows that nothing happens: `holds` must stay true for this long in real time.
+///
+/// A slow machine can only make such a test pass, never fail. Prefer a jump of the [test clock](crate::TestClock).
+#[track_caller]
+pub fn throughout(time: Duration, what: &str, mut holds: impl FnMut() -> bool) {
+    let begun = Instant::now();
+    eventually(what, || {
+        let is_last_look = begun.elapsed() >= time;
+        assert!(holds(), "{what}: no longer true after {:?}", begun.elapsed());
+        is_last_look
+    });
+}
+
+/// Forms of [`eventually`] that ask a site.
 impl Site {
-    /// Repeats `ask` until its result is accepted, and returns that. On timeout, panics with the last result.
+    /// Waits until the condition holds.
+    #[track_caller]
+    pub fn wait(&self, what: &str, holds: impl Fn(&Site) -> bool) {
+        eventually(what, || holds(self));
+    }
+
+    /// Repeats `ask` until its result is accepted, and returns that.
     #[track_caller]
     pub fn wait_for<T: Debug>(&self, what: &str, ask: impl Fn(&Site) -> T, accept: impl Fn(&T) -> bool) -> T {
-        let begun = Instant::now();
-        loop {
-            let result = ask(self);
-            if accept(&result) {
-                return result;
-            }
-            assert!(begun.elapsed() < TIME_LIMIT, "{what}: still {result:?}\n{}", self.node().printed());
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        eventually(what, || accepted(ask(self), &accept))
     }
 
     /// Repeats `ask` until it returns `expected`.
@@ -41,12 +96,22 @@ impl Site {
     pub fn wait_equal<T: Debug + PartialEq<E>, E: Debug>(&self, expected: E, ask: impl Fn(&Site) -> T) {
         self.wait_for(&format!("expected {expected:?}"), ask, |result| *result == expected);
     }
+}
 
-    /// Returns the first answer that [is whole](Answer::is_whole). It may lag behind the other members by a few
-    /// seconds, so wait for their headers first.
-    #[track_caller]
-    pub fn whole_answer(&self, path: &str, parameters: &[(&str, &str)]) -> Value {
-        let ask = |site: &Site| site.client().get(path, parameters).expect("the node is reachable");
-        self.wait_for(&format!("{path} {parameters:?} is whole"), ask, Answer::is_whole).json()
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_accepted_value_is_returned() {
+        let mut values = 1..;
+        assert_eq!(eventually("it is three", || accepted(values.next(), |value| *value >= Some(3))), Some(3));
+    }
+
+    #[test]
+    #[should_panic(expected = "it stays small: no longer true")]
+    fn something_that_happens_in_time_fails_the_test() {
+        let mut values = 1..;
+        throughout(TIME_LIMIT, "it stays small", || values.next() < Some(3));
     }
 }

@@ -9,7 +9,8 @@ use std::process::{Child, Command};
 use vigil_actions::protocol::{Call, Context, DEFAULT_SOCKET, EndCause, Outcome, Receipt, Reply, State, Submission};
 use vigil_actions::{Action, Level, Plan, Refusal, Request};
 
-use crate::namespaces::{self, eventually};
+use crate::eventually::eventually;
+use crate::namespaces;
 
 pub const CONFIG: &str = "/etc/vigil/executor.yaml";
 
@@ -68,11 +69,11 @@ impl ExecutorProcess {
     pub fn restart(&mut self) {
         self.kill();
         // A process that the executor was just starting shares its socket for a moment.
-        eventually(|| UnixStream::connect(DEFAULT_SOCKET).is_err());
+        eventually("the socket is closed", || UnixStream::connect(DEFAULT_SOCKET).is_err());
         let log = self.directory.path().join("log");
         let child = program().arg("run").stderr(File::create(&log).expect("a file")).spawn();
         let child = self.child.insert(child.expect("vigil-executor is built, and lies beside vigil"));
-        eventually(|| {
+        eventually("the executor listens", || {
             assert!(matches!(child.try_wait(), Ok(None)), "{}", fs::read_to_string(&log).unwrap_or_default());
             UnixStream::connect(DEFAULT_SOCKET).is_ok()
         });
@@ -112,7 +113,7 @@ impl ExecutorProcess {
             if let Outcome::Recorded(receipt) = outcome
                 && receipt.state == State::Applying
             {
-                eventually(|| self.receipt(&receipt.request.id).state.has_ended());
+                eventually("the action has ended", || self.receipt(&receipt.request.id).state.has_ended());
                 **receipt = self.receipt(&receipt.request.id);
             }
         }

@@ -1,4 +1,4 @@
-//! Looks into the files that a node has written.
+//! Finds the files that tests read, and looks into those that a node has written.
 
 use std::fs;
 use std::io::Read;
@@ -8,6 +8,15 @@ use crate::usage::dir_size;
 
 /// The first bytes of a zstd frame.
 const ZSTD_MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
+
+/// Returns the absolute path of a file or folder of the repository, given relative to `tests/`.
+///
+/// `scripts/test` gives a test program only its own folder, and what its code names in literals that begin with `../`.
+#[track_caller]
+pub fn input(path: &str) -> PathBuf {
+    // Cargo and nextest start a test in the folder of its crate.
+    fs::canonicalize(path).unwrap_or_else(|error| panic!("{path} is not among the inputs of this test: {error}"))
+}
 
 /// Bytes below a data directory, without RocksDB's diagnostic files, which take some 200 KB per start.
 pub fn data_size(dir: &Path) -> u64 {

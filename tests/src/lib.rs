@@ -1,6 +1,7 @@
 //! Harness for tests and benchmarks: starts, queries, kills and measures real `vigil` processes on loopback.
 
 pub mod authenticator;
+mod barrier;
 mod client;
 mod clock;
 mod cluster;
@@ -25,15 +26,17 @@ pub mod splunk;
 mod usage;
 mod web_server;
 
+pub use barrier::{Unsettled, settle, unsettled};
 pub use client::{Answer, Client};
 pub use clock::TestClock;
 pub use cluster::{Cluster, Site};
 pub use events::dated_events;
-pub use files::{data_size, files_with};
+pub use eventually::{Observation, TIME_LIMIT, accepted, eventually, throughout};
+pub use files::{data_size, files_with, input};
 pub use ports::free_port;
 pub use process::{Exit, NodeOptions, NodeProcess, clean_command, run, vigil_bin};
 pub use proxy::Proxy;
 pub use receiver::{ReceivedRequest, Receiver, read_body};
-pub use releases::{Release, released_file, releases_are_available};
+pub use releases::{Release, released_store, releases_are_available};
 pub use usage::{Usage, dir_size, ended_children_cpu_s};
 pub use web_server::WebServer;

@@ -2,10 +2,10 @@
 
 use std::io::Write;
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+
+use crate::eventually::eventually;
 
 const INSIDE: &str = "VIGIL_TEST_IN_NAMESPACES";
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Runs as process 1, and stays so that orphans are reaped. Only what programs need to start is taken from `/etc`.
 const SETUP: &str = r#"
@@ -81,16 +81,6 @@ pub fn shell(script: &str) -> String {
     String::from_utf8_lossy(&output.stdout).trim().to_owned()
 }
 
-/// Polls until the condition holds.
-#[track_caller]
-pub fn eventually(mut holds: impl FnMut() -> bool) {
-    let started = Instant::now();
-    while !holds() {
-        assert!(started.elapsed() < PATIENCE, "the condition never held");
-        std::thread::sleep(Duration::from_millis(20));
-    }
-}
-
 /// A second host, with 192.0.2.7, 192.0.2.8 and 2001:db8::7. The test's own host gets 192.0.2.1 and 2001:db8::1.
 pub struct Neighbour(Child);
 
@@ -101,7 +91,7 @@ impl Neighbour {
         let neighbour = Neighbour(holder.expect("unshare runs"));
         let pid = neighbour.0.id();
         let network = |process: &str| std::fs::read_link(format!("/proc/{process}/ns/net")).expect("the process runs");
-        eventually(|| network(&pid.to_string()) != network("self"));
+        eventually("it has its own network", || network(&pid.to_string()) != network("self"));
         shell(&format!(
             "ip link add near type veth peer name far netns {pid}
             ip address add 192.0.2.1/24 dev near
@@ -115,7 +105,9 @@ impl Neighbour {
         ));
         let probe = std::net::TcpListener::bind("[::]:0").expect("a free port");
         let port = probe.local_addr().expect("it is bound").port();
-        eventually(|| neighbour.connects("192.0.2.7", port) && neighbour.connects("2001:db8::7", port));
+        eventually("it reaches this host", || {
+            neighbour.connects("192.0.2.7", port) && neighbour.connects("2001:db8::7", port)
+        });
         neighbour
     }
 

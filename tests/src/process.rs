@@ -2,20 +2,22 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
+use tempfile::TempDir;
 
+use crate::barrier::{self, Contact, Process};
 use crate::client::Client;
+use crate::eventually::{accepted, eventually};
 use crate::ports::free_port;
 use crate::usage::Usage;
 
-/// Timeout for a node to answer its first request, or to refuse to start. Generous, since the machine may be busy.
-const START_TIMEOUT: Duration = Duration::from_secs(60);
-/// Timeout for merging to make progress.
-const MERGE_TIMEOUT: Duration = Duration::from_secs(120);
 /// The promised time within which a node stops.
-const STOP_TIMEOUT: Duration = Duration::from_secs(10);
+const STOP_TIME_MAX: Duration = Duration::from_secs(10);
+/// How much of a node's output a failed test shows.
+const LINES_SHOWN: usize = 60;
 
 /// Returns the program under test: `VIGIL_BIN`, or else the one built next to this test.
 pub fn vigil_bin() -> PathBuf {
@@ -98,6 +100,10 @@ pub struct Exit {
 pub struct NodeProcess {
     child: Child,
     log: PathBuf,
+    /// Makes the barrier wait for it.
+    process: Arc<Process>,
+    /// Has the socket of its barrier, where tests that look through their own files do not meet it.
+    _socket_place: TempDir,
     /// Its data directory.
     pub dir: PathBuf,
     /// Its HTTP address, such as `http://127.0.0.1:41000`.
@@ -107,26 +113,28 @@ pub struct NodeProcess {
 }
 
 impl NodeProcess {
-    /// Starts a node on `dir` with defaults and waits until it is ready.
+    /// Like [`NodeProcess::start_with`], with the default options.
+    #[track_caller]
     pub fn start(dir: &Path) -> NodeProcess {
         NodeProcess::start_with(dir, &NodeOptions::default())
     }
 
-    /// Starts a node and waits until it is ready. Panics with its output if it exits first.
+    /// Starts a node on `dir`, and waits until it is ready and the nodes have settled. Panics if it exits first.
+    #[track_caller]
     pub fn start_with(dir: &Path, options: &NodeOptions) -> NodeProcess {
         let mut node = NodeProcess::spawn(dir, options);
         let begun = Instant::now();
-        while begun.elapsed() < START_TIMEOUT {
-            if let Some(status) = node.child.try_wait().expect("a child can be asked") {
-                panic!("the node ended with {status}: {}", node.printed());
-            }
-            if node.client().get("/readyz", &[]).is_ok_and(|answer| answer.status == 200) {
-                node.start_took = begun.elapsed();
-                return node;
-            }
-            std::thread::sleep(Duration::from_millis(5));
+        eventually("the node is ready", || {
+            let status = node.child.try_wait().expect("a child can be asked");
+            assert_eq!(status, None, "the node has ended");
+            node.is_ready()
+        });
+        node.start_took = begun.elapsed();
+        if let Contact::Barrier(socket) = &node.process.contact {
+            assert!(socket.try_exists().expect("readable"), "a node that is ready has opened its barrier");
         }
-        panic!("the node was not ready in {START_TIMEOUT:?}: {}", node.printed());
+        barrier::after_change();
+        node
     }
 
     /// Starts a node and does not wait.
@@ -143,8 +151,17 @@ impl NodeProcess {
             Some(open_files) => limited_command(&program, open_files),
             None => cleaned(Command::new(program)),
         };
+        let url = format!("http://{address}");
+        let socket_place = tempfile::tempdir().expect("a place for tests");
+        command.arg("up");
+        let contact = if options.program.is_some() {
+            Contact::Http(url.clone())
+        } else {
+            let socket = socket_place.path().join("barrier");
+            command.arg("--test-barrier").arg(&socket);
+            Contact::Barrier(socket)
+        };
         let child = command
-            .arg("up")
             .args(["--data-dir".as_ref(), dir.as_os_str()])
             .args(["--http", &address, "--listen", listen, "--name", name])
             .args(&options.arguments)
@@ -153,8 +170,15 @@ impl NodeProcess {
             .stderr(err)
             .spawn()
             .expect("vigil can be started");
-        let url = format!("http://{address}");
-        NodeProcess { child, log, dir: dir.to_owned(), url, start_took: Duration::ZERO }
+        let process = Arc::new(Process { pid: child.id(), contact });
+        barrier::add_process(&process);
+        let dir = dir.to_owned();
+        NodeProcess { child, log, process, _socket_place: socket_place, dir, url, start_took: Duration::ZERO }
+    }
+
+    /// Whether it can ingest and query.
+    pub fn is_ready(&self) -> bool {
+        self.client().get("/readyz", &[]).is_ok_and(|answer| answer.status == 200)
     }
 
     /// A client of this node.
@@ -183,70 +207,60 @@ impl NodeProcess {
         self.child.wait().expect("a killed child ends");
     }
 
-    /// Stops it gracefully. Panics if it does not exit within the promised time.
+    /// Stops it gracefully, and waits until the other nodes have settled. Panics if it takes longer than promised.
+    #[track_caller]
     pub fn stop(self) -> Exit {
         let pid = self.child.id().to_string();
         Command::new("kill").args(["-TERM", &pid]).status().expect("kill exists");
-        self.ended_within(STOP_TIMEOUT)
+        let signalled = Instant::now();
+        let exit = self.ended();
+        let took = signalled.elapsed();
+        assert!(took < STOP_TIME_MAX, "the node took {took:?} to stop: {}", exit.printed);
+        barrier::after_change();
+        exit
     }
 
     /// Starts a node that must refuse to start, and returns its output. Panics if it runs.
+    #[track_caller]
     pub fn refused(dir: &Path, options: &NodeOptions) -> String {
-        let ended = NodeProcess::spawn(dir, options).ended_within(START_TIMEOUT);
+        let ended = NodeProcess::spawn(dir, options).ended();
         assert_eq!(ended.code, Some(3), "{}", ended.printed);
         ended.printed
     }
 
-    fn ended_within(mut self, time_limit: Duration) -> Exit {
-        let begun = Instant::now();
-        while begun.elapsed() < time_limit {
-            if let Some(status) = self.child.try_wait().expect("a child can be asked") {
-                return Exit { code: status.code(), printed: self.printed() };
-            }
-            std::thread::sleep(Duration::from_millis(10));
-        }
-        panic!("the node did not end within {time_limit:?}: {}", self.printed());
+    #[track_caller]
+    fn ended(mut self) -> Exit {
+        let status = eventually("the node ends", || self.child.try_wait().expect("a child can be asked"));
+        Exit { code: status.code(), printed: self.printed() }
     }
 
     /// Waits until the index holds everything durable.
+    #[track_caller]
     pub fn wait_indexed(&self) {
         self.wait_indexed_with("");
     }
 
     /// Like `wait_indexed`, for a node that requires a token.
+    #[track_caller]
     pub fn wait_indexed_with(&self, secret: &str) {
-        loop {
+        until_none_left("the index gains blocks", || {
             let status = self.status(secret);
-            let behind = status["storage"]["arrival"].as_u64() != status["index"]["arrival"].as_u64();
-            let pending = status["ingest"]["pending"].as_u64() != Some(0);
-            if !behind && !pending {
-                return;
-            }
-            std::thread::sleep(Duration::from_millis(20));
-        }
+            let number = |part: &str, name: &str| status[part][name].as_u64().expect("a number");
+            number("storage", "arrival").abs_diff(number("index", "arrival")) + number("ingest", "pending")
+        });
     }
 
     /// Waits until a node with [`NodeOptions::merging`] has merged all its blocks. Panics if it stops making progress.
+    #[track_caller]
     pub fn wait_merged(&self) {
         self.wait_merged_with("");
     }
 
     /// Like `wait_merged`, for a node that requires a token.
+    #[track_caller]
     pub fn wait_merged_with(&self, secret: &str) {
-        let mut fewest = u64::MAX;
-        let mut progressed = Instant::now();
-        loop {
-            let left = self.status(secret)["resources"]["unmerged_blocks"].as_u64().expect("a number");
-            if left == 0 {
-                return;
-            }
-            if left < fewest {
-                fewest = left;
-                progressed = Instant::now();
-            }
-            assert!(progressed.elapsed() < MERGE_TIMEOUT, "{left} blocks are not merged: {}", self.printed());
-            std::thread::sleep(Duration::from_millis(100));
-        }
+        let unmerged = || self.status(secret)["resources"]["unmerged_blocks"].as_u64().expect("a number");
+        until_none_left("blocks are merged", unmerged);
     }
 
     fn status(&self, secret: &str) -> Value {
@@ -257,8 +271,24 @@ impl NodeProcess {
     }
 }
 
+/// Waits for work that may take longer than the time limit, as in a benchmark. The limit holds for each step.
+#[track_caller]
+fn until_none_left(what: &str, count_left: impl Fn() -> u64) {
+    let mut fewest = count_left();
+    while fewest > 0 {
+        fewest = eventually(what, || accepted(count_left(), |left| *left < fewest));
+    }
+}
+
 impl Drop for NodeProcess {
+    #[expect(clippy::print_stderr, reason = "it belongs to the test's failure")]
     fn drop(&mut self) {
+        if std::thread::panicking() {
+            let printed = self.printed();
+            let lines: Vec<&str> = printed.lines().collect();
+            let last_lines = lines[lines.len().saturating_sub(LINES_SHOWN)..].join("\n");
+            eprintln!("---- the end of {}\n{last_lines}", self.log.display());
+        }
         // It may have exited already.
         let _ = self.child.kill();
         let _ = self.child.wait();

@@ -14,7 +14,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Fault settings and counters, for both directions.
 #[derive(Default)]
-struct LinkState {
+pub(crate) struct LinkState {
     cut: AtomicBool,
     /// Packets lost per thousand.
     loss: AtomicU32,
@@ -32,11 +32,15 @@ pub struct Proxy {
 }
 
 impl LinkState {
+    pub(crate) fn is_cut(&self) -> bool {
+        self.cut.load(Ordering::Relaxed)
+    }
+
     /// Whether the next packet, of `length` bytes, passes. Losses are spread evenly and are the same in every run.
     fn passes(&self, length: usize) -> bool {
         let n = self.count.fetch_add(1, Ordering::Relaxed);
         let drawn = (n.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) % 1_000;
-        let passes = !self.cut.load(Ordering::Relaxed) && drawn >= u64::from(self.loss.load(Ordering::Relaxed));
+        let passes = !self.is_cut() && drawn >= u64::from(self.loss.load(Ordering::Relaxed));
         self.passed.fetch_add(u64::from(passes), Ordering::Relaxed);
         self.bytes.fetch_add(if passes { length as u64 } else { 0 }, Ordering::Relaxed);
         passes
@@ -50,6 +54,7 @@ impl Proxy {
         front.set_read_timeout(Some(POLL_INTERVAL)).expect("a socket can wait");
         let address = front.local_addr().expect("a bound socket has an address");
         let weather = Arc::new(LinkState::default());
+        crate::barrier::add_proxy(&weather);
         let shared = weather.clone();
         thread::spawn(move || forward(&front, target, &shared));
         Proxy { address, weather }

@@ -1,42 +1,62 @@
 //! The programs and stores of earlier releases, for the tests of upgrades and mixed clusters.
 //!
-//! `VIGIL_RELEASES` names a folder with `vigil-COMMIT` and `store-COMMIT.tar.zst`. Without it, these tests are skipped.
+//! `VIGIL_RELEASES` names a folder with `vigil-COMMIT` and `store-COMMIT.tar.zst`. `scripts/releases` builds the programs.
+//! A test that lacks one of these files is skipped.
 
 use std::path::PathBuf;
 
 const FOLDER: &str = "VIGIL_RELEASES";
 
 /// A release whose program may share a cluster with this one, named after its store format.
+///
+/// Every release exchanges events with this one, and loses nothing. All other work is shared only with [`Release::LAST`].
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Release {
+    /// 0.1.1
     Format5,
+    /// 0.1.2
     Format8,
+    /// 0.2.0
+    Format9,
 }
 
 impl Release {
+    pub const LAST: Release = Release::Format9;
+
     pub fn program(self) -> PathBuf {
-        match self {
-            Release::Format5 => released_file("vigil-d8d5714"),
-            Release::Format8 => released_file("vigil-375b0c6"),
-        }
+        let commit = match self {
+            Release::Format5 => "d8d5714",
+            Release::Format8 => "375b0c6",
+            Release::Format9 => "b1b542c",
+        };
+        let path = folder().expect("the releases are available").join(format!("vigil-{commit}"));
+        assert!(path.is_file(), "{} is missing; run scripts/releases", path.display());
+        path
     }
 }
 
-/// Whether the releases are there. If not, it prints that the test is skipped.
+fn folder() -> Option<PathBuf> {
+    std::env::var_os(FOLDER).map(PathBuf::from)
+}
+
+/// Whether the programs of the releases are there. If not, it prints that the test is skipped.
 #[expect(clippy::print_stderr, reason = "a skipped test must say so")]
 pub fn releases_are_available() -> bool {
-    let are_available = std::env::var_os(FOLDER).is_some();
+    let are_available = folder().is_some();
     if !are_available {
-        eprintln!("skipped: {FOLDER} names no folder with earlier releases");
+        eprintln!("skipped: the programs of earlier releases are missing; scripts/releases builds them");
     }
     are_available
 }
 
-/// Returns the path of a file in the folder of the releases, which must have it.
-pub fn released_file(name: &str) -> PathBuf {
-    let path = PathBuf::from(std::env::var_os(FOLDER).expect("the releases are available")).join(name);
-    assert!(path.is_file(), "{} is missing", path.display());
-    path
+/// Returns the packed store of a release. If there is none, it prints that the test is skipped.
+#[expect(clippy::print_stderr, reason = "a skipped test must say so")]
+pub fn released_store(commit: &str) -> Option<PathBuf> {
+    let store = folder().map(|folder| folder.join(format!("store-{commit}.tar.zst"))).filter(|path| path.is_file());
+    if store.is_none() {
+        eprintln!("skipped: {FOLDER} names no folder with the stores of earlier releases");
+    }
+    store
 }
 
 /// Makes a test for each release from a function that takes a [`Release`].
@@ -44,18 +64,16 @@ pub fn released_file(name: &str) -> PathBuf {
 macro_rules! test_each_release {
     ($function:ident) => {
         mod $function {
-            #[test]
-            fn format_5() {
-                if $crate::releases_are_available() {
-                    super::$function($crate::Release::Format5);
-                }
-            }
-
-            #[test]
-            fn format_8() {
-                if $crate::releases_are_available() {
-                    super::$function($crate::Release::Format8);
-                }
+            $crate::test_each_release!($function, format_5, Format5);
+            $crate::test_each_release!($function, format_8, Format8);
+            $crate::test_each_release!($function, format_9, Format9);
+        }
+    };
+    ($function:ident, $test:ident, $release:ident) => {
+        #[test]
+        fn $test() {
+            if $crate::releases_are_available() {
+                super::$function($crate::Release::$release);
             }
         }
     };

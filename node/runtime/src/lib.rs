@@ -34,3 +34,4 @@ pub use crate::crdt::rebuild::{RebuildError, accept_loss_of_stopped, rebuild_sto
 pub use crate::ingest::inputs::{scrubbed, trace};
 pub use crate::node::access::recovery::{RecoveryError, RecoveryOrder, request_recovery};
 pub use crate::startup::run;
+pub use crate::startup::test_barrier::use_test_barrier;

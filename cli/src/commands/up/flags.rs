@@ -43,6 +43,9 @@ pub(crate) struct UpArgs {
     /// For tests: a file with the number of seconds by which the clock is ahead
     #[arg(long, hide = true, value_name = "FILE")]
     pub(super) test_clock: Option<PathBuf>,
+    /// For tests: a Unix socket to create, on which they can wait until the node has settled
+    #[arg(long, hide = true, value_name = "SOCKET")]
+    pub(super) test_barrier: Option<PathBuf>,
     #[command(flatten)]
     config: ConfigFlag,
     #[command(flatten)]

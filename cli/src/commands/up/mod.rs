@@ -24,6 +24,9 @@ pub(crate) fn run(context: &Context, args: UpArgs) -> Result<Exit, Failure> {
     if let Some(file) = &args.test_clock {
         vigil_runtime::use_test_clock(file).map_err(|error| Failure::new(Exit::Config, error.to_string()))?;
     }
+    if let Some(socket) = &args.test_barrier {
+        vigil_runtime::use_test_barrier(socket);
+    }
     let flags = args.flags();
     run_node(context, Layers::of_process(args.config_file(), flags))
 }
@@ -223,7 +226,7 @@ mod tests {
     #[test]
     fn the_banner_of_a_first_start() {
         expect![[r#"
-            Vigil 0.2.0   node "laptop-7f3a" (new), ready in 120 ms
+            Vigil 0.3.0   node "laptop-7f3a" (new), ready in 120 ms
               data     /var/lib/vigil   new
               http     http://127.0.0.1:8080/
               index    up to date
@@ -250,7 +253,7 @@ mod tests {
             ..started()
         };
         expect![[r#"
-            Vigil 0.2.0   node "laptop-7f3a" (resumed), ready in 120 ms
+            Vigil 0.3.0   node "laptop-7f3a" (resumed), ready in 120 ms
               data     /var/lib/vigil   resumed, 41 223 events
               cut      block 17 was torn, nothing acknowledged was in it
               http     http://127.0.0.1:9000/
@@ -285,7 +288,7 @@ mod tests {
             ..started()
         };
         expect![[r#"
-            Vigil 0.2.0   node "laptop-7f3a" (resumed), ready in 120 ms
+            Vigil 0.3.0   node "laptop-7f3a" (resumed), ready in 120 ms
               data     /var/lib/vigil   resumed, 0 events
               http     https://0.0.0.0:8443/
                        certificate AB:CD

@@ -2,6 +2,7 @@
 
 mod shutdown_watchdog;
 mod subsystems;
+pub(crate) mod test_barrier;
 mod threads;
 
 use std::ops::ControlFlow;
@@ -158,6 +159,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         explanations::start(server.clone(), node.live.incident_service.clone(), &node.tasks);
         access::recovery::start(server.clone(), data_dir, &node.tasks);
         access::leaked_secrets::start(backend.clone(), node.live.access.leaks.clone(), &node.tasks);
+        test_barrier::start(&node.foundation, &node.tasks)?;
         serve(listener, &node, &server, stop, (inputs, signals.stop_requested.clone())).await;
         Ok(())
     });

@@ -99,6 +99,7 @@ const BENCHES: &[Bench] = &[
 ];
 
 fn main() -> ExitCode {
+    let _unsettled = vigil_tests::unsettled("benchmarks measure how long nodes take to start and to catch up");
     match run(&std::env::args().skip(1).collect::<Vec<_>>()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

@@ -58,8 +58,11 @@ pub(crate) fn run(workers: &Workers, plan: Plan, worker: impl Worker) -> Boxed<'
 
 impl Runner {
     async fn run(mut self) {
+        let hurry = self.record.lock().hurry.clone();
+        self.record.lock().await_start(&self.plan.start);
         tokio::select! {
             () = self.stop.wait() => {}
+            () = hurry.notified() => {}
             () = self.plan.wait_for_start() => {}
         }
         while !self.stop.is_open() {
@@ -69,10 +72,12 @@ impl Runner {
             }
             tokio::select! {
                 () = self.stop.wait() => {}
+                () = hurry.notified() => {}
                 () = self.worker.interruption() => {}
                 () = self.plan.wait(next) => {}
             }
         }
+        self.record.lock().retire();
         self.worker.finish().await;
     }
 
@@ -100,7 +105,7 @@ impl Runner {
                 (Next::After(self.plan.panic_backoff.fail()), Some(Cause::Panic))
             }
         };
-        self.record.lock().end(failure, Instant::now());
+        self.record.lock().end(next, failure, Instant::now());
         next
     }
 }

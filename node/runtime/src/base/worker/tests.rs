@@ -155,7 +155,7 @@ fn errors_are_a_problem_once_they_have_recurred_for_a_while() {
     let (workers, begun) = (workers(), Instant::now());
     let record = workers.register(&Plan::new("w"));
     let fail_after = |time| {
-        record.lock().end(Some(registry::Cause::Error("the disk is full".to_owned())), begun + time);
+        record.lock().end(Next::Now, Some(registry::Cause::Error("the disk is full".to_owned())), begun + time);
         details(&workers, begun + time)
     };
     assert!(fail_after(Duration::ZERO).is_empty());
@@ -189,4 +189,30 @@ async fn a_blocking_worker_recovers_from_errors_and_panics_and_then_finishes() {
         workers.collect_metrics(&mut metrics);
         assert!(metrics.into_text().contains("vigil_worker_failures_total{worker=\"w\"} 2\n"));
     }
+}
+
+#[tokio::test]
+async fn a_barrier_waits_for_the_rounds_that_are_due_and_causes_no_others() {
+    let change = Signal::default();
+    let plan = Plan::new("w").wake_on(change.changes()).debounce(HOUR);
+    let steps = [Next::OnChangeOrAfter(HOUR), Next::Poll(HOUR), Next::After(HOUR)];
+    let worker = Scripted::new(steps.map(Step::Return));
+    let workers = workers();
+    let mut runner = run(&workers, plan, worker.clone());
+    // Returns who owed a round, and how many rounds there have been once the barrier is passed.
+    let mut pass_barrier = async || {
+        let since = Instant::now();
+        let owing = workers.hurry_rounds(since).join(" ");
+        settle(&mut runner).await;
+        assert_eq!(workers.hurry_rounds(since), [""; 0]);
+        (owing, worker.calls.lock().len())
+    };
+
+    assert_eq!(pass_barrier().await, ("w".to_owned(), 1), "the first round");
+    assert_eq!(pass_barrier().await, (String::new(), 1), "nothing has changed");
+    change.raise();
+    assert_eq!(pass_barrier().await, ("w".to_owned(), 2), "a change, without its debounce");
+    assert_eq!(pass_barrier().await, ("w".to_owned(), 3), "a worker that polls");
+    change.raise();
+    assert_eq!(pass_barrier().await, (String::new(), 3), "no change ends a pause");
 }
