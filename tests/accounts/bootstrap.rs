@@ -1,7 +1,7 @@
 //! Tests the first administrator and tokens from files, and joining a cluster that has accounts.
 
 use serde_json::{Value, json};
-use vigil_tests::{Answer, Cluster, Site, files_with, run};
+use vigil_tests::{Answer, Cluster, Site, files_with, run, unsettled};
 
 const PASSWORD: &str = "plum tractor window";
 const ADMIN: &str = "Kq3vZ8mT1xWb6RfN0cYs9LdH4gJe7PuA";
@@ -47,6 +47,7 @@ fn users(site: &Site) -> Vec<Value> {
 
 #[test]
 fn replicas_create_the_credentials_once_and_never_bring_them_back() {
+    let _unsettled = unsettled("a node must know the credentials as soon as it is ready");
     let mut cluster = Cluster::apart(0, &[]);
     let urls = ["node-0", "node-1"].map(|name| cluster.add(name, &[]).http().to_owned()).join(",");
     for site in &mut cluster.sites {
@@ -183,6 +184,7 @@ fn a_new_node_of_the_image_is_closed_and_an_existing_one_is_warned() {
     let new = cluster.add("new", &[]);
     use_image(new);
     for _ in 0..2 {
+        let _unsettled = unsettled("it must be closed as soon as it is ready");
         new.start();
         new.client().ingest(r#"{"message":"local programs need no token"}"#);
         assert_eq!(from_afar(new), 401);

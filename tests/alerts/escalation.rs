@@ -1,11 +1,11 @@
-//! Tests escalation between real nodes: across a partition, and beside a member of the last release.
+//! Tests escalation between real nodes: across a partition, and beside members of earlier releases.
 
 use std::collections::BTreeSet;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 use vigil_model::Timestamp;
-use vigil_tests::{Cluster, Receiver, Release, Site, run, test_each_release};
+use vigil_tests::{Cluster, Receiver, Release, Site, eventually, releases_are_available, run};
 
 use crate::{get, incident};
 
@@ -68,8 +68,7 @@ impl Team {
     /// Opens the incident. The event has a fixed time, so that it is the same incident on any site.
     fn raise(&self, site: &Site) -> String {
         site.client().ingest(&json!({"time": self.now, "host": HOST, "message": "disk full"}).to_string());
-        site.wait("the incident opens", |site| incident(site, HOST).is_some());
-        incident(site, HOST).expect("it is open")["id"].as_str().expect("an id").to_owned()
+        eventually("the incident opens", || incident(site, HOST))["id"].as_str().expect("an id").to_owned()
     }
 }
 
@@ -90,11 +89,9 @@ fn entries(site: &Site, id: &str, what: &str) -> Vec<Value> {
     timeline.into_iter().filter(|entry| entry["what"] == what).collect()
 }
 
-fn wait_until_both_are_paged(site: &Site, id: &str) {
-    site.wait("both are paged", |site| {
-        let told = entries(site, id, "told");
-        ["ana", "ben"].iter().all(|name| told.iter().any(|entry| entry["about"] == *name))
-    });
+fn are_both_paged(site: &Site, id: &str) -> bool {
+    let told = entries(site, id, "told");
+    ["ana", "ben"].iter().all(|name| told.iter().any(|entry| entry["about"] == *name))
 }
 
 fn is_acknowledged(site: &Site) -> bool {
@@ -110,8 +107,7 @@ fn vigil(site: &Site, arguments: &[&str]) -> String {
 /// Ben opens his link on the site that did not send it.
 fn acknowledge_by_link(team: &Team, a: &Site, b: &Site, id: &str) {
     let link_for_other = || link_from(a, &team.ben).zip(Some(b)).or_else(|| link_from(b, &team.ben).zip(Some(a)));
-    a.wait("the page has a link", |_| link_for_other().is_some());
-    let (link, other) = link_for_other().expect("it has arrived");
+    let (link, other) = eventually("the page has a link", link_for_other);
     let page = other.client().get(&link, &[]).expect("it is reachable").text;
     assert!(page.contains("<button>Acknowledge</button>") && page.contains("host=&lt;db-1&gt;"), "{page}");
     let press = |link: &str| other.client().post(link, &[], b"").expect("it is reachable");
@@ -137,12 +133,9 @@ fn both_sides_of_a_partition_escalate_until_an_acknowledgement_reaches_them() {
     assert!(preview.ends_with("0s step 1 ana 3s step 2 ben 3603s the last resort ops"), "{preview}");
 
     c.stop();
-    for site in [&a, &b] {
-        site.wait("it misses site-c", |site| site.peer("site-c").is_some_and(|peer| peer["state"] == "offline"));
-    }
     let id = team.raise(a);
-    wait_until_both_are_paged(a, &id);
-    wait_until_both_are_paged(b, &id);
+    a.wait("both are paged", |site| are_both_paged(site, &id));
+    b.wait("both are paged", |site| are_both_paged(site, &id));
     acknowledge_by_link(&team, a, b, &id);
     a.wait("the acknowledgement arrives", is_acknowledged);
     b.wait("the acknowledgement arrives", is_acknowledged);
@@ -151,7 +144,7 @@ fn both_sides_of_a_partition_escalate_until_an_acknowledgement_reaches_them() {
     b.stop();
     c.start();
     assert_eq!(team.raise(c), id);
-    wait_until_both_are_paged(c, &id);
+    c.wait("both are paged", |site| are_both_paged(site, &id));
     let steps = entries(c, &id, "escalated");
     let time = |step: &Value| step["at"].as_str().and_then(|at| at.parse::<Timestamp>().ok()).expect("a time");
     assert!(time(&steps[1]) >= time(&steps[0]).plus_millis(2_999), "{steps:?}");
@@ -181,25 +174,43 @@ fn both_sides_of_a_partition_escalate_until_an_acknowledgement_reaches_them() {
     assert_eq!(distinct_pages(&team.ana), 1);
 }
 
-test_each_release!(an_incident_on_a_member_of_an_earlier_release_is_escalated_and_can_be_acknowledged_there);
-fn an_incident_on_a_member_of_an_earlier_release_is_escalated_and_can_be_acknowledged_there(release: Release) {
-    let team = Team::start();
+/// Starts a node that has the team's documents, and a member of a release that has its rule.
+fn beside_release(team: &Team, release: Release) -> Cluster {
     let mut cluster = Cluster::start(1);
     team.set_up(&cluster.sites);
-    let site = cluster.add("released", &[]);
-    site.use_program(release.program());
-    site.start();
-    let [new, old] = &cluster.sites[..] else { unreachable!("there are two") };
-    old.join_by(&new.invite());
-    old.wait("the rule is in force", |old| old.rule_set() == new.rule_set());
+    cluster.join_released(release);
+    cluster.sites[1].wait("the rule is in force", |old| old.rule_set() == cluster.sites[0].rule_set());
+    cluster
+}
 
-    let warns = |new: &Site| get(new, "/v1/status")["warnings"].to_string().contains("page nobody from released");
-    match release {
-        Release::Format5 => new.wait("it warns", warns),
-        Release::Format8 => new.wait("it does not warn", |new| !warns(new)),
+fn warns_of_the_release(site: &Site) -> bool {
+    get(site, "/v1/status")["warnings"].to_string().contains("page nobody from released")
+}
+
+#[test]
+fn an_incident_on_a_member_of_the_last_release_is_escalated_and_can_be_acknowledged_there() {
+    if !releases_are_available() {
+        return;
     }
+    let team = Team::start();
+    let cluster = beside_release(&team, Release::LAST);
+    let [new, old] = &cluster.sites[..] else { unreachable!("there are two") };
+    new.wait_equal(false, warns_of_the_release);
     let id = team.raise(old);
-    wait_until_both_are_paged(old, &id);
+    old.wait("both are paged", |site| are_both_paged(site, &id));
     assert_eq!(old.post(&format!("/v1/incidents/{id}"), r#"{"decision": "acknowledge"}"#).0, 200);
     new.wait("the acknowledgement arrives", is_acknowledged);
+}
+
+#[test]
+fn a_member_that_cannot_page_is_named_and_another_pages_for_its_events() {
+    if !releases_are_available() {
+        return;
+    }
+    let team = Team::start();
+    let cluster = beside_release(&team, Release::Format5);
+    let [new, old] = &cluster.sites[..] else { unreachable!("there are two") };
+    new.wait("it warns", warns_of_the_release);
+    let id = team.raise(old);
+    new.wait("both are paged", |site| are_both_paged(site, &id));
 }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use vigil_model::Timestamp;
 use vigil_tests::remote_write::Series;
-use vigil_tests::{Cluster, Proxy, Receiver, Site, TestClock, WebServer};
+use vigil_tests::{Cluster, Proxy, Receiver, Site, TestClock, Unsettled, WebServer, unsettled};
 
 use crate::get;
 
@@ -77,7 +77,33 @@ struct World {
     receiver: Receiver,
     server: WebServer,
     broken_since: Option<Timestamp>,
+    /// Set by a partition, for the rest of the story.
+    unsettled: Option<Unsettled>,
     _place: TempDir,
+}
+
+/// How far a site has come with the work that it would skip if the clock ran ahead.
+#[derive(Debug)]
+struct Progress {
+    /// The barrier does not cover the evaluation of metric rules.
+    last_evaluation: Value,
+    rounds_of_checks: u64,
+}
+
+impl Progress {
+    fn of(site: &Site) -> Progress {
+        let metrics = site.client().get("/metrics", &[]).expect("reachable").text;
+        let rounds =
+            metrics.lines().find_map(|line| line.strip_prefix("vigil_worker_rounds_total{worker=\"checks\"} "));
+        Progress {
+            last_evaluation: get(site, "/api/v1/rules")["data"]["groups"][0]["lastEvaluation"].clone(),
+            rounds_of_checks: rounds.and_then(|count| count.parse().ok()).expect("the worker counts its rounds"),
+        }
+    }
+
+    fn follows(&self, earlier: &Progress) -> bool {
+        self.last_evaluation != earlier.last_evaluation && self.rounds_of_checks > earlier.rounds_of_checks
+    }
 }
 
 fn incidents(site: &Site, kind: &str) -> Vec<Value> {
@@ -107,9 +133,10 @@ impl World {
             proxies.push(proxy);
         }
         let server = WebServer::start("127.0.0.1");
-        let world = World { cluster, proxies, clock, receiver, server, broken_since: None, _place: place };
+        let world =
+            World { cluster, proxies, clock, receiver, server, broken_since: None, unsettled: None, _place: place };
         world.save_rules();
-        world.until("all sites probe", |site| {
+        world.tick_until("all sites probe", |site| {
             let check = &get(site, "/v1/checks")["checks"][0];
             check["sites"].as_array().into_iter().flatten().filter(|it| it["state"] == "up").count() == sites
         });
@@ -155,8 +182,11 @@ impl World {
             self.cluster.sites[0].client().ingest(r#"{"message": "boom"}"#);
             self.send_alert(self.now().plus_millis(600_000));
         }
+        let before: Vec<Progress> = self.cluster.running().map(Progress::of).collect();
         self.clock.advance(TICK);
-        std::thread::sleep(Duration::from_millis(200));
+        for (site, before) in self.cluster.running().zip(before) {
+            site.wait_for("the rules and the checks keep up with the clock", Progress::of, |now| now.follows(&before));
+        }
     }
 
     /// Acts as a Prometheus, which waits out `for` itself.
@@ -171,7 +201,7 @@ impl World {
         assert_eq!(answer.expect("reachable").status, 200);
     }
 
-    fn until(&self, what: &str, holds: impl Fn(&Site) -> bool) {
+    fn tick_until(&self, what: &str, holds: impl Fn(&Site) -> bool) {
         let ask = |site: &Site| {
             self.tick();
             (holds(site), self.receiver.got().len(), KINDS.map(|kind| states(site, kind)))
@@ -200,10 +230,10 @@ impl World {
                 self.broken_since = None;
             }
             Pass(seconds) => (0..seconds / TICK.as_secs()).for_each(|_| self.tick()),
-            Await(state) => self.until(what, |site| KINDS.iter().all(|kind| states(site, kind) == [state])),
-            Told(status, count) => self.until(what, |_| KINDS.iter().all(|kind| self.told(kind, status) == count)),
+            Await(state) => self.tick_until(what, |site| KINDS.iter().all(|kind| states(site, kind) == [state])),
+            Told(status, count) => self.tick_until(what, |_| KINDS.iter().all(|kind| self.told(kind, status) == count)),
             Acknowledge => {
-                self.until(what, |site| KINDS.iter().all(|kind| states(site, kind) == ["open"]));
+                self.tick_until(what, |site| KINDS.iter().all(|kind| states(site, kind) == ["open"]));
                 for incident in KINDS.iter().flat_map(|kind| incidents(site, kind)) {
                     let path = format!("/v1/incidents/{}", incident["id"].as_str().expect("an id"));
                     assert_eq!(site.post(&path, r#"{"decision": "acknowledge"}"#).0, 200);
@@ -220,7 +250,11 @@ impl World {
                 let is_offline = |site: &Site| site.peer("b").is_some_and(|peer| peer["state"] == "offline");
                 self.cluster.sites[0].wait("the peer is offline", is_offline);
             }
-            Partition(is_cut) => self.proxies.iter().for_each(|proxy| proxy.cut(is_cut)),
+            Partition(is_cut) => {
+                let reason = "a cut and its end take real time to notice, and the service must go on reporting";
+                self.unsettled = Some(unsettled(reason));
+                self.proxies.iter().for_each(|proxy| proxy.cut(is_cut));
+            }
             Silence => {
                 let silence = json!({"tests": ["rule=~\".+\""], "until": "now+1d", "comment": "planned"});
                 assert_eq!(site.post("/v1/silences", &silence.to_string()).0, 200);

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use vigil_model::Timestamp;
 use vigil_tests::remote_write::{Series, now_millis};
 use vigil_tests::spans::Span;
-use vigil_tests::{Cluster, Site, TestClock};
+use vigil_tests::{Cluster, Site, TestClock, unsettled};
 
 use crate::{RULE, get, incident, tries};
 
@@ -168,6 +168,7 @@ fn events_of_weeks_ago_raise_a_historical_incident() {
 
 #[test]
 fn the_first_events_after_a_start_survive_a_crash_and_earlier_ones_stay_out() {
+    let _unsettled = unsettled("the events and the crash must come before detection has begun");
     let mut cluster = Cluster::start(1);
     let site = &mut cluster.sites[0];
     tries(site, "before", 3);
@@ -195,6 +196,7 @@ fn a_node_whose_clock_was_days_behind_takes_the_counts_that_it_ignored() {
         site.use_clock(clock);
         site.start();
     }
+    let _unsettled = unsettled("members whose clocks are days apart do not agree on what they have");
     right.advance(3 * DAY);
     cluster.sites[0].wait("it counts by its new time", |site| {
         tries(site, "web", 3);

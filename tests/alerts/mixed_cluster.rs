@@ -1,4 +1,4 @@
-//! Tests that members of this release and of `375b0c6` agree on whose turn it is.
+//! Tests that members of this release and of the last one agree on whose turn it is.
 
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
@@ -15,7 +15,7 @@ fn mixed_cluster(new_settings: &Value, old_settings: &Value) -> Cluster {
     let file = cluster.sites[0].dir.with_file_name("released.yaml");
     let site = cluster.add("released", &["--config", &file.to_string_lossy()]);
     site.write_settings(&old_settings.to_string());
-    site.use_program(Release::Format8.program());
+    site.use_program(Release::LAST.program());
     site.start();
     let [new, old] = &cluster.sites[..] else { unreachable!("there are two") };
     old.join_by(&new.invite());

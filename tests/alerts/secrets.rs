@@ -34,7 +34,8 @@ fn set_url(site: &Site, server: &WebServer, version: &str) -> String {
 }
 
 /// Sends test notifications until the request that arrives, or else the site's complaint, has this text.
-fn wait_for_test(site: &Site, server: &WebServer, expected: &str) {
+#[track_caller]
+fn assert_test_shows(site: &Site, server: &WebServer, expected: &str) {
     let send = |site: &Site| {
         let before = server.got().len();
         let (_, answer) = site.post("/v1/receivers/test?receiver=chat", "");
@@ -43,11 +44,11 @@ fn wait_for_test(site: &Site, server: &WebServer, expected: &str) {
     site.wait_for(expected, send, |outcome| outcome.contains(expected));
 }
 
-fn wait_for_erasure(site: &Site, change: &Value) {
+/// Returns the state of the erasure that a change has started.
+fn erasure_state(site: &Site, change: &Value) -> Value {
     assert!(change["erasure"].is_string(), "{change}");
-    let is_done = |erasure: &Value| erasure["request"] == change["erasure"] && erasure["state"] == "done";
-    let erasures = |site: &Site| get(site, "/v1/privacy/erasures")["erasures"].as_array().cloned().expect("a list");
-    site.wait_for("all members have destroyed it", erasures, |all| all.iter().any(is_done));
+    let erasures = get(site, "/v1/privacy/erasures")["erasures"].as_array().cloned().expect("a list");
+    erasures.into_iter().find(|erasure| erasure["request"] == change["erasure"]).unwrap_or_default()["state"].take()
 }
 
 fn assert_shows_nothing(site: &Site) {
@@ -68,14 +69,14 @@ fn a_node_sends_with_a_stored_secret_only_as_its_own_file_allows() {
     vigil(hub, "log-level debug", "");
     activate(hub, "webhook: {secret: hook}");
     assert!(set_url(hub, &server, "first").contains(&server.url("/***")));
-    wait_for_test(hub, &server, "/first");
-    wait_for_test(wary, &server, "fleet.delegate");
+    assert_test_shows(hub, &server, "/first");
+    assert_test_shows(wary, &server, "fleet.delegate");
     wary.write_settings(DELEGATING);
-    wait_for_test(wary, &server, "/first");
+    assert_test_shows(wary, &server, "/first");
 
     let replaced = wary.put("/v1/secrets/hook", &json!({"value": server.url(&format!("/{MARK}/second"))}));
-    wait_for_test(hub, &server, "/second");
-    wait_for_erasure(hub, &replaced);
+    assert_test_shows(hub, &server, "/second");
+    hub.wait_equal("done", |hub| erasure_state(hub, &replaced));
     for body in [json!(MARK), json!({"value": MARK}), json!({MARK: 1})] {
         let refusal = hub.client().put("/v1/secrets/hook", body.to_string().as_bytes()).expect("reachable");
         assert!(refusal.status == 400 && !refusal.json().to_string().contains(MARK), "{body}");
@@ -84,9 +85,9 @@ fn a_node_sends_with_a_stored_secret_only_as_its_own_file_allows() {
 
     let own = json!({"secrets": {"hook": {"value": server.url("/own"), "hosts": ["127.0.0.1"]}}});
     wary.write_settings(&format!("{DELEGATING}\nalerts: {own}"));
-    wait_for_test(wary, &server, "/own");
+    assert_test_shows(wary, &server, "/own");
     assert!(vigil(hub, "secrets erase hook --yes", "").contains("`chat` cannot send"));
-    wait_for_test(hub, &server, "has no secret `hook`");
+    assert_test_shows(hub, &server, "has no secret `hook`");
 }
 
 #[test]
@@ -98,12 +99,12 @@ fn a_secret_is_discarded_with_its_destination_unless_it_is_entered_again() {
     for path in ["/a", "/b"] {
         hub.put("/v1/secrets/key", &json!({"value": MARK, "receiver": "chat", "text": to(path)}));
         activate(hub, &to(path));
-        wait_for_test(hub, &server, MARK);
+        assert_test_shows(hub, &server, MARK);
     }
     assert!(activate(hub, &to("/c")).to_string().contains("was entered for another destination"));
     assert_eq!(get(hub, "/v1/secrets")["secrets"], json!([]));
     activate(hub, &to("/b"));
-    wait_for_test(hub, &server, "has no secret `key`");
+    assert_test_shows(hub, &server, "has no secret `key`");
 }
 
 #[test]
@@ -119,13 +120,13 @@ fn restricted_members_get_no_secret_and_former_full_ones_leave_it_to_be_rotated(
         &json!({"value": server.url(&format!("/{MARK}/first")), "receiver": "chat", "text": text}),
     );
     activate(branch, text);
-    wait_for_test(hub, &server, "/first");
+    assert_test_shows(hub, &server, "/first");
     assert!(!vigil(hub, "peers role shop restricted --classes audit", "").contains("hook"));
     assert_eq!(exposed_to(hub), json!([]));
 
     assert!(vigil(hub, "peers role branch restricted --classes audit --yes", "").contains("these secrets: hook"));
     for site in [shop, branch] {
-        wait_for_test(site, &server, "has no secret `hook`");
+        assert_test_shows(site, &server, "has no secret `hook`");
         let briefing =
             site.wait_for("it is briefed", |site| std::fs::read(site.dir.join("briefing/held")), Result::is_ok);
         let briefing = data_encoding::BASE64.decode(&briefing.expect("it was read")).expect("Base64");
@@ -138,24 +139,34 @@ fn restricted_members_get_no_secret_and_former_full_ones_leave_it_to_be_rotated(
     set_url(hub, &server, "second");
     assert_eq!(exposed_to(hub), json!([]));
 
-    wait_for_test(lab, &server, "/second");
+    assert_test_shows(lab, &server, "/second");
     assert_eq!(hub.delete("/v1/peers/lab?now=true").1["secrets_to_rotate"], json!(["hook"]));
     assert_eq!(exposed_to(hub), json!(["lab"]));
 }
 
 #[test]
 fn an_earlier_release_neither_uses_nor_shows_a_secret_and_erases_it() {
+    assert_secret_is_withheld_and_erased(Release::Format8, "does not declare the secret `hook`");
+}
+
+#[test]
+fn the_last_release_neither_uses_nor_shows_a_secret_that_it_does_not_delegate_and_erases_it() {
+    assert_secret_is_withheld_and_erased(Release::LAST, "fleet.delegate");
+}
+
+fn assert_secret_is_withheld_and_erased(release: Release, complaint: &str) {
     if !releases_are_available() {
         return;
     }
     let server = WebServer::start("127.0.0.1");
     let mut cluster = Cluster::with_settings(&[("hub", DELEGATING)]);
-    cluster.join_released(Release::Format8);
+    cluster.join_released(release);
     let [hub, released] = &cluster.sites[..] else { panic!("two sites") };
     activate(hub, "webhook: {secret: hook}");
     set_url(hub, &server, "first");
     cluster.wait_in_step();
-    wait_for_test(released, &server, "does not declare the secret `hook`");
+    assert_test_shows(released, &server, complaint);
     assert_shows_nothing(released);
-    wait_for_erasure(hub, &hub.delete("/v1/secrets/hook").1);
+    let (_, deleted) = hub.delete("/v1/secrets/hook");
+    hub.wait_equal("done", |hub| erasure_state(hub, &deleted));
 }

@@ -1,10 +1,11 @@
 //! Tests sliding thresholds and the end of an absence on real nodes.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use serde_json::json;
 use vigil_tests::remote_write::now_millis;
-use vigil_tests::{Cluster, Receiver, Site, TestClock};
+use vigil_tests::{Cluster, Receiver, Site, TestClock, eventually, settle, unsettled};
 
 use crate::{RULE, incident, notifications_for, tries};
 
@@ -12,6 +13,14 @@ const MINUTE_MS: i64 = 60_000;
 
 fn send(site: &Site, message: &str, time_ms: i64) {
     site.client().ingest(&json!({"time": time_ms, "host": "web-1", "message": message}).to_string());
+}
+
+/// Afterwards, the rules that were activated together with [`RULE`] are at work too.
+fn raise_an_incident(site: &Site, host: &str) {
+    site.wait("the rules are at work", |site| {
+        tries(site, host, 3);
+        incident(site, host).is_some()
+    });
 }
 
 #[test]
@@ -49,18 +58,26 @@ fn a_node_that_is_suspended_while_it_evaluates_rules_waits_for_the_senders() {
     let site = &cluster.sites[0];
     site.post("/v1/rules", &json!({"rules": [{"text": silent}, {"text": RULE}], "activate": true}).to_string());
     send(site, "heartbeat", now_millis());
-    site.wait("the rules are at work", |site| {
-        tries(site, "web-2", 3);
-        incident(site, "web-2").is_some()
-    });
+    raise_an_incident(site, "web-2");
 
     // Detection begins when a request is acknowledged, so many of the jumps fall into its rounds.
     let traffic = "{\"message\":\"an order was placed\"}\n".repeat(2_000);
+    let client = site.client();
     for jump in 0..40 {
-        site.client().ingest(&traffic);
-        std::thread::sleep(Duration::from_micros(250 * jump));
-        clock.advance(Duration::from_secs(20 * 60));
+        let _unsettled = unsettled("the jumps must find detection at work");
+        let acknowledged = AtomicUsize::new(0);
+        std::thread::scope(|scope| {
+            scope.spawn(|| {
+                for _request in 0..2 {
+                    client.ingest(&traffic);
+                    acknowledged.fetch_add(1, Ordering::Relaxed);
+                }
+            });
+            eventually("a request is acknowledged", || acknowledged.load(Ordering::Relaxed) > jump % 2);
+            clock.advance(Duration::from_secs(20 * 60));
+        });
     }
+    settle();
     assert_eq!(incident(site, "web-1"), None);
     site.hurry("the silence is reported after the grace period", |site| incident(site, "web-1").is_some());
 }
@@ -72,13 +89,7 @@ fn a_second_restart_does_not_end_the_wait_for_the_senders() {
     let mut cluster = Cluster::with_clock(&clock, &[("a", "")]);
     let site = &mut cluster.sites[0];
     site.post("/v1/rules", &json!({"rules": [{"text": silent}, {"text": RULE}], "activate": true}).to_string());
-    let wait_for_detection = |site: &Site, host: &str| {
-        site.wait("the rules are at work", |site| {
-            tries(site, host, 3);
-            incident(site, host).is_some()
-        });
-    };
-    wait_for_detection(site, "web-2");
+    raise_an_incident(site, "web-2");
     send(site, "heartbeat", now_millis());
     site.stop();
     clock.advance(Duration::from_secs(20 * 60));
@@ -86,7 +97,7 @@ fn a_second_restart_does_not_end_the_wait_for_the_senders() {
     site.stop();
     site.start();
 
-    wait_for_detection(site, "web-3");
+    raise_an_incident(site, "web-3");
     assert_eq!(incident(site, "web-1"), None);
     site.hurry("the silence is reported after the grace period", |site| incident(site, "web-1").is_some());
 }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use serde_json::{Value, json};
 use vigil_tests::remote_write::{Series, now_millis};
-use vigil_tests::{Cluster, Receiver, Site, read_body, run};
+use vigil_tests::{Cluster, Receiver, Site, eventually, read_body, run};
 
 use crate::{RULE, get, incident, tries};
 
@@ -31,12 +31,12 @@ fn vigil(site: &Site, arguments: &[&str]) -> String {
 }
 
 /// Waits for a run of the workflow in this state, and returns its id.
+#[track_caller]
 pub(crate) fn run_in(site: &Site, workflow: &str, state: &str) -> String {
-    let find = |site: &Site| {
-        get(site, &format!("/v1/workflows/runs?workflow={workflow}&state={state}"))["runs"][0]["id"].clone()
-    };
-    site.wait(&format!("a run of {workflow} is {state}"), |site| find(site).is_string());
-    find(site).as_str().expect("it stays so").to_owned()
+    let path = format!("/v1/workflows/runs?workflow={workflow}&state={state}");
+    eventually(&format!("a run of {workflow} is {state}"), || {
+        get(site, &path)["runs"][0]["id"].as_str().map(str::to_owned)
+    })
 }
 
 #[test]

@@ -1,7 +1,9 @@
 //! Tests that three nodes compare and witness each other's checkpoints, and that a proof includes them.
 
+use std::time::Duration;
+
 use serde_json::Value;
-use vigil_tests::{Cluster, Site, run};
+use vigil_tests::{Cluster, Site, TestClock, run};
 
 use crate::{events, id_of, text, verify};
 
@@ -37,6 +39,8 @@ fn two_nodes_witness_the_checkpoint_of_a_third() {
         });
     }
     let place = tempfile::tempdir().expect("a place for tests");
+    // A witness needs only the headers.
+    cluster.wait_in_step();
     // Any member can prove an event; this one did not write it.
     let url = &cluster.sites[1].node().url;
     let id = id_of(&cluster.sites[1].client(), 150);
@@ -57,16 +61,15 @@ fn two_nodes_witness_the_checkpoint_of_a_third() {
 
 #[test]
 fn an_idle_cluster_stops_writing_checkpoints() {
-    let mut cluster = Cluster::start(2);
-    for site in &mut cluster.sites {
-        site.stop();
-        site.set("VIGIL_AUDIT__CHECKPOINT_EVERY", "1s");
-        site.start();
-    }
+    let clock = TestClock::start();
+    let settings = "audit: {checkpoint_every: 1s}";
+    let cluster = Cluster::with_clock(&clock, &[("site-a", settings), ("site-b", settings)]);
     let site = &cluster.sites[0];
     site.wait("checkpoints come to rest", |site| {
         let before = known(site).len();
-        std::thread::sleep(std::time::Duration::from_secs(5));
+        for _interval in 0..5 {
+            clock.advance(Duration::from_secs(1));
+        }
         before >= 2 && known(site).len() == before
     });
     let before = known(site).len();

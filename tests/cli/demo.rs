@@ -3,11 +3,10 @@
 use std::io::{BufRead, BufReader};
 use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use tempfile::TempDir;
-use vigil_tests::{Client, clean_command};
+use vigil_tests::{Client, clean_command, eventually};
 
 /// A running demo, in surroundings whose settings would break it if it read them.
 struct Demo {
@@ -60,20 +59,12 @@ impl Drop for Demo {
     }
 }
 
-fn wait(what: &str, is_so: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !is_so() {
-        assert!(begun.elapsed() < Duration::from_secs(120), "never: {what}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
-}
-
 fn is_gone(url: &str) -> bool {
     TcpStream::connect(url.trim_start_matches("http://")).is_err()
 }
 
 /// Waits until the documents are at work, and the node has nothing to warn of.
-fn is_organised(url: &str) {
+fn assert_organised(url: &str) {
     let printed = |line: &str| {
         let output = clean_command().args(["--url", url]).args(line.split(' ')).output().expect("it runs");
         String::from_utf8_lossy(&output.stdout).into_owned()
@@ -86,9 +77,9 @@ fn is_organised(url: &str) {
         ("metrics --find load", "node_load1"),
         ("retention", "1 d"),
     ] {
-        wait(line, || printed(line).contains(expected));
+        eventually(line, || printed(line).contains(expected));
     }
-    wait("there is no warning", || !printed("status").contains("warning"));
+    eventually("there is no warning", || !printed("status").contains("warning"));
 }
 
 #[test]
@@ -108,31 +99,31 @@ fn three_sites_live_and_alert_until_ctrl_c_removes_them() {
         assert!(!last.rows(&query).is_empty(), "{query}");
     }
     for title in ["Payments are failing", "Somebody guesses SSH passwords"] {
-        wait(title, || get("/v1/incidents").text.contains(title));
+        eventually(title, || get("/v1/incidents").text.contains(title));
     }
-    wait("somebody is on call", || get("/v1/oncall/schedules/shop").json()["on_call"][0].is_string());
+    eventually("somebody is on call", || get("/v1/oncall/schedules/shop").json()["on_call"][0].is_string());
     let promql = |query: &str| last.get("/api/v1/query", &[("query", query)]).expect("the node is reachable").json();
     let number = |query: &str| promql(&format!("scalar({query})"))["data"]["result"][1].clone();
     assert_eq!(number("count(node_boot_time_seconds)"), "3");
     assert_eq!(number("sum(resets(node_cpu_seconds_total[10m]))"), "0");
-    wait("the metric rules record", || number("count(instance:cpus:count)") == "3");
+    eventually("the metric rules record", || number("count(instance:cpus:count)") == "3");
     let failed = last.rows("level:error service:payments | limit 1").remove(0);
     let trace = format!("/v1/traces/{}", failed["trace_id"].as_str().expect("an id"));
-    wait("an error leads to its span", || get(&trace).json()["spans"][2]["span_id"] == failed["span_id"]);
+    eventually("an error leads to its span", || get(&trace).json()["spans"][2]["span_id"] == failed["span_id"]);
     assert!(last.service_edges().iter().any(|edge| edge.starts_with("checkout>payments")));
     for incident in get("/v1/incidents").json()["incidents"].as_array().expect("incidents") {
         let path = format!("/v1/explain?incident={}", incident["id"].as_str().expect("an id"));
         match incident["title"].as_str().expect("a title") {
             "Payments are failing" => {
-                wait("the provider is found", || get(&path).json()["suspects"][0]["service"] == "pay.example");
+                eventually("the provider is found", || get(&path).json()["suspects"][0]["service"] == "pay.example");
             }
             "Somebody guesses SSH passwords" => assert_eq!(get(&path).json()["verdict"], "activity"),
             _ => {}
         }
     }
-    is_organised(&urls[2]);
+    assert_organised(&urls[2]);
     let before = last.count("site:frankfurt");
-    wait("new events arrive", || last.count("site:frankfurt") > before);
+    eventually("new events arrive", || last.count("site:frankfurt") > before);
 
     demo.signal("-INT");
     let (code, printed) = demo.ended();
@@ -146,14 +137,14 @@ fn the_nodes_of_a_killed_demo_remove_themselves() {
     let mut demo = Demo::spawn(&["--history", "1s"]);
     let urls = demo.urls();
     demo.signal("-KILL");
-    wait("all is removed", || !demo.has_files() && urls.iter().all(|url| is_gone(url)));
+    eventually("all is removed", || !demo.has_files() && urls.iter().all(|url| is_gone(url)));
 }
 
 #[test]
 fn a_signal_during_the_start_leaves_nothing() {
     for signal in ["-TERM", "-HUP"] {
         let mut demo = Demo::spawn(&[]);
-        wait("the directory is made", || demo.has_files());
+        eventually("the directory is made", || demo.has_files());
         demo.signal(signal);
         assert_eq!(demo.ended().0, Some(0));
         assert!(!demo.has_files());

@@ -25,10 +25,6 @@ fn overrides(site: &Site) -> Value {
     serde_json::from_str::<Value>(&vigil(site, &["log-level", "--json"])).expect("JSON")["overrides"].clone()
 }
 
-fn wait_for_line(site: &Site, text: &str) {
-    site.wait(text, |site| site.node().printed().contains(text));
-}
-
 /// Returns the content of one file of the archive, or of all.
 fn unpack(archive: &Path, name: Option<&str>) -> String {
     let name = name.map(|name| format!("vigil-support/{name}"));
@@ -104,7 +100,6 @@ fn debug_events_and_bundles_hold_no_events_queries_or_secrets() {
     let (status, answer) = site.post("/v1/rules", &json!({"rules": [{"text": RULE}], "activate": true}).to_string());
     assert_eq!(status, 200, "{answer}");
     cluster.sites[1].stop();
-    cluster.sites[0].wait("it is alone", |site| site.peer("site-b").is_some_and(|peer| peer["state"] == "offline"));
 
     let site = &cluster.sites[0];
     vigil(site, &["log-level", "trace"]);
@@ -115,14 +110,15 @@ fn debug_events_and_bundles_hold_no_events_queries_or_secrets() {
     site.client().rows("planted-literal OR message:~\"planted.*\" | stats count() by host");
     site.client().get("/v1/values/planted-field", &[("q", "planted ((")]).expect("reachable");
     for line in ["stored events", "accepted a connection", "answered a query", "delivered a notification"] {
-        wait_for_line(site, line);
+        site.wait(line, |site| site.node().printed().contains(line));
     }
     cluster.sites[1].start();
     cluster.sites[1].client().ingest("{\"message\":\"planted-replicated\"}");
     cluster.wait_in_step();
     let site = &cluster.sites[0];
-    wait_for_line(site, "received a block");
-    wait_for_line(site, "served a pull");
+    for line in ["received a block", "served a pull"] {
+        site.wait(line, |site| site.node().printed().contains(line));
+    }
 
     // The warning about a slow query shows its text, as `query.slow` promises.
     let printed = site.node().printed();

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use vigil_tests::{Cluster, Site, TestClock, namespaces};
+use vigil_tests::{Cluster, Site, TestClock, eventually, namespaces};
 
 #[test]
 fn a_node_that_listens_everywhere_advertises_its_host_even_without_a_default_route() {
@@ -15,7 +15,7 @@ fn a_node_that_listens_everywhere_advertises_its_host_even_without_a_default_rou
         ip link set near up
         ip link set far up",
     );
-    namespaces::eventually(|| namespaces::shell("ip link show near").contains("state UP"));
+    eventually("the link is up", || namespaces::shell("ip link show near").contains("state UP"));
     let mut cluster = Cluster::apart(2, &[]);
     let site = &mut cluster.sites[0];
     site.stop();

@@ -3,15 +3,11 @@
 use std::io::{BufRead, BufReader, Read};
 use std::ops::Range;
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 use vigil_tests::remote_write::{Series, now_millis};
-use vigil_tests::{Cluster, Site, clean_command, dated_events};
-
-/// How long a reader may wait for events that are due.
-const PATIENCE: Duration = Duration::from_secs(90);
+use vigil_tests::{Cluster, Site, TIME_LIMIT, clean_command, dated_events, eventually};
 
 fn command(site: &Site, line: &str) -> Command {
     let mut command = clean_command();
@@ -33,14 +29,13 @@ impl Running {
         Running { child: command.spawn().expect("it starts"), out, error }
     }
 
-    /// Returns the exit code, stdout and stderr. A reader whose events never come is killed.
+    /// Returns the exit code, stdout and stderr.
     fn finish(mut self) -> (Option<i32>, String, String) {
-        let begun = Instant::now();
-        while self.child.try_wait().expect("a child").is_none() && begun.elapsed() < PATIENCE {
-            std::thread::sleep(Duration::from_millis(10));
-        }
-        let code = self.child.try_wait().expect("a child").and_then(|status| status.code());
-        (code, text(&self.out), text(&self.error))
+        let status = eventually("the command ends", || {
+            let status = self.child.try_wait().expect("a child");
+            status.ok_or_else(|| text(&self.out) + &text(&self.error))
+        });
+        (status.code(), text(&self.out), text(&self.error))
     }
 }
 
@@ -95,7 +90,7 @@ struct Stream(BufReader<Box<dyn Read>>);
 impl Stream {
     fn open(site: &Site, name: &str, parameters: &str) -> Stream {
         let request = ureq::get(format!("{}/v1/subscriptions/{name}/events?{parameters}", site.node().url));
-        let response = request.config().proxy(None).timeout_global(Some(PATIENCE)).build().call().expect("accepted");
+        let response = request.config().proxy(None).timeout_global(Some(TIME_LIMIT)).build().call().expect("accepted");
         Stream(BufReader::new(Box::new(response.into_body().into_reader())))
     }
 

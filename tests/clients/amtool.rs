@@ -2,14 +2,11 @@
 //! and posts alerts as Prometheus does.
 
 use std::process::Command;
-use std::time::{Duration, Instant};
 
 use serde_json::Value;
+use vigil_tests::eventually;
 
 use crate::{Node, program, succeed};
-
-/// Timeout for an alert to be found. Generous, since the machine may be busy.
-const TIME_LIMIT: Duration = Duration::from_secs(60);
 
 fn amtool(node: &Node, arguments: &[&str]) -> Command {
     let mut command = program("usr/bin/amtool");
@@ -64,16 +61,8 @@ fn a_wrong_silence_is_refused_with_the_reason() {
 fn posted_alerts_become_events_and_incidents() {
     let node = Node::with_sources("");
     printed_by(&node, &["alert", "add", "alertname=DiskFull", "host=web1", "--annotation", "summary=No room on web1"]);
-    let begun = Instant::now();
-    let client = node.process.client();
-    while client.count("source:alertmanager") == 0 {
-        assert!(begun.elapsed() < TIME_LIMIT, "the alert is not found");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    eventually("the alert is stored", || node.process.client().count("source:alertmanager") > 0);
     let event = node.one("source:alertmanager status:firing");
     assert_eq!((&event["message"], &event["labels.host"]), (&Value::from("No room on web1"), &Value::from("web1")));
-    while list(&node, &["alert", "query", "alertname=DiskFull"]).is_empty() {
-        assert!(begun.elapsed() < TIME_LIMIT, "there is no incident");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    eventually("it is an incident", || !list(&node, &["alert", "query", "alertname=DiskFull"]).is_empty());
 }

@@ -7,11 +7,10 @@ use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
-use std::time::{Duration, Instant};
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, NodeOptions, NodeProcess, Site, run};
+use vigil_tests::{Cluster, NodeOptions, NodeProcess, Site, eventually, input, run};
 
 use crate::{Daemon, clients, free_port, python, succeed};
 
@@ -19,14 +18,6 @@ const EVENTS: u64 = 3_000;
 const KEYS: [(&str, &str); 2] = [("AWS_ACCESS_KEY_ID", "test"), ("AWS_SECRET_ACCESS_KEY", "test-secret")];
 /// Settings with which events move at once.
 const AT_ONCE: &str = "after: 1s, keep_local: 1s";
-
-fn wait(what: &str, so: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !so() {
-        assert!(begun.elapsed() < Duration::from_secs(120), "not within two minutes: {what}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
-}
 
 fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
@@ -43,7 +34,7 @@ impl Server {
         let port = free_port();
         let daemon = command(&port.to_string()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
         let daemon = Daemon(daemon.expect("the server can be run"));
-        wait("the server listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
+        eventually("the server listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
         Server { endpoint: format!("{scheme}://127.0.0.1:{port}"), _daemon: daemon }
     }
 
@@ -97,12 +88,9 @@ impl Archiving {
         self.0.client().get("/v1/archive", &[]).expect("reachable").json()
     }
 
-    fn wait_until_moved(&self) {
-        let begun = Instant::now();
-        while self.0.client().count("*") > 0 {
-            assert!(begun.elapsed() < Duration::from_secs(120), "events stay on the disk: {}", self.status());
-            std::thread::sleep(Duration::from_millis(100));
-        }
+    /// The error has the status, which says why events are still on the disk.
+    fn has_moved_all(&self) -> Result<(), Value> {
+        if self.0.client().count("*") == 0 { Ok(()) } else { Err(self.status()) }
     }
 
     /// Returns the number of matches in cold storage, and what the result is missing.
@@ -137,13 +125,13 @@ impl Archiving {
     /// Uses every operation of the store: writing, reading whole and in ranges, listing and deleting.
     fn check_all_operations(&self) {
         self.ingest();
-        self.wait_until_moved();
+        eventually("the events leave the disk", || self.has_moved_all());
         assert_eq!(self.count("*"), (EVENTS, String::new()));
         assert_eq!(self.count("user:=zoe"), (1, String::new()));
         let metrics = self.0.client().get("/metrics", &[]).expect("reachable").text;
         assert!(!metrics.contains("vigil_archive_ruled_out_total 0\n"), "the indexes are read");
         let request = self.erase("zoe");
-        wait("the erasure is done", || self.is_done(&request));
+        eventually("the erasure is done", || self.is_done(&request));
         assert_eq!(self.count("*"), (EVENTS - 1, String::new()));
         let verified = self.command(&["archive", "verify"]);
         assert!(verified.status.success(), "{verified:?}");
@@ -168,7 +156,7 @@ fn old_events_move_to_a_bucket() {
     // An unreachable server is reported, and no more events leave the disk.
     drop(server);
     node.ingest();
-    wait("the problem is reported", || node.status()["problem"].to_string().contains("cannot be reached"));
+    eventually("the problem is reported", || node.status()["problem"].to_string().contains("cannot be reached"));
     assert_eq!(node.0.client().count("*"), EVENTS);
 }
 
@@ -186,7 +174,7 @@ fn old_events_move_to_an_encrypted_bucket() {
 
 #[test]
 fn the_keys_and_the_region_come_from_a_profile() {
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/servers");
+    let script = input("../scripts/servers");
     let servers = PathBuf::from(text(&succeed(Command::new(script).arg("s3"), "scripts/servers").stdout).trim());
     if !servers.join("s3").is_file() {
         return eprintln!("skipped: scripts/servers has found no S3 server");
@@ -208,7 +196,7 @@ fn the_keys_and_the_region_come_from_a_profile() {
         ("AWS_SHARED_CREDENTIALS_FILE", &path("keys")),
     ];
     let node = server.node(place.path(), "s3://logs", AT_ONCE, &variables);
-    wait("the server refuses the key", || node.status()["problem"].to_string().contains("403"));
+    eventually("the server refuses the key", || node.status()["problem"].to_string().contains("403"));
     std::fs::write(path("keys"), keys("test-secret")).expect("a file");
     node.check_all_operations();
 }
@@ -231,11 +219,11 @@ fn a_private_authority_is_trusted_through_its_variable() {
     server.owner(&["make", &path("ca.pem")]);
 
     let node = server.node(place.path(), "s3://logs", AT_ONCE, &KEYS);
-    wait("the certificate is refused", || node.status()["problem"].to_string().contains("certificate"));
+    eventually("the certificate is refused", || node.status()["problem"].to_string().contains("certificate"));
     node.0.stop();
     let node = server.node(place.path(), "s3://logs", AT_ONCE, &[KEYS[0], KEYS[1], ("AWS_CA_BUNDLE", &path("ca.pem"))]);
     node.ingest();
-    node.wait_until_moved();
+    eventually("the events leave the disk", || node.has_moved_all());
 }
 
 #[test]
@@ -245,7 +233,7 @@ fn a_bucket_with_object_lock_takes_uploads() {
     let place = place();
     let node = server.node(place.path(), "s3://logs", AT_ONCE, &KEYS);
     node.ingest();
-    node.wait_until_moved();
+    eventually("the events leave the disk", || node.has_moved_all());
     assert_eq!(node.count("*"), (EVENTS, String::new()));
 }
 
@@ -257,15 +245,15 @@ fn a_versioned_bucket_causes_a_warning_and_keeps_an_erasure_open() {
     let place = place();
     let node = server.node(place.path(), "s3://logs", AT_ONCE, &KEYS);
     let warns = |node: &Archiving| text(&node.command(&["doctor"]).stdout).contains("keeps old versions");
-    wait("doctor warns", || warns(&node));
+    eventually("doctor warns", || warns(&node));
     assert!(text(&node.command(&["archive", "status"]).stdout).contains("erased and expired events stay"));
     node.ingest();
-    node.wait_until_moved();
+    eventually("the events leave the disk", || node.has_moved_all());
 
     // The versions that were written before stay.
     server.owner(&["suspend-versions"]);
     let request = node.erase("zoe");
-    wait("the obstacle is named", || {
+    eventually("the obstacle is named", || {
         let erasure = node.erasure(&request);
         assert_ne!(erasure["state"], "done");
         erasure.to_string().contains("archive.old_versions_expire")
@@ -273,7 +261,7 @@ fn a_versioned_bucket_causes_a_warning_and_keeps_an_erasure_open() {
     node.0.stop();
 
     let node = server.node(place.path(), "s3://logs", &format!("{AT_ONCE}, old_versions_expire: true"), &KEYS);
-    wait("the erasure is done", || node.is_done(&request));
+    eventually("the erasure is done", || node.is_done(&request));
     assert!(!warns(&node));
 }
 
@@ -283,7 +271,7 @@ fn with_frozen_object(place: &Path) -> (Server, String) {
     server.owner(&["make"]);
     let node = server.node(place, "s3://logs", "after: 1s, keep_local: 100y", &KEYS);
     node.ingest();
-    wait("all is uploaded", || node.status()["events"] == EVENTS);
+    eventually("all is uploaded", || node.status()["events"] == EVENTS);
     assert!(node.status()["objects"].as_u64() > Some(1));
     node.0.stop();
     let frozen = server.owner(&["freeze"]);
@@ -295,7 +283,7 @@ fn an_object_in_glacier_holds_up_only_what_needs_it() {
     let place = place();
     let (server, frozen) = with_frozen_object(place.path());
     let node = server.node(place.path(), "s3://logs", AT_ONCE, &KEYS);
-    node.wait_until_moved();
+    eventually("the events leave the disk", || node.has_moved_all());
     assert_eq!(node.command(&["archive", "status"]).status.code(), Some(0), "{}", node.status());
     let (count, missing) = node.count("*");
     assert!((1..EVENTS).contains(&count) && missing.contains(&format!("restore {frozen}")), "{count} {missing}");
@@ -304,13 +292,13 @@ fn an_object_in_glacier_holds_up_only_what_needs_it() {
     assert!(verified.status.code() == Some(6) && text(&verified.stderr).contains(&frozen), "{verified:?}");
 
     let elsewhere = node.erase("zoe");
-    wait("an erasure in another object is done", || node.is_done(&elsewhere));
+    eventually("an erasure in another object is done", || node.is_done(&elsewhere));
     let inside = node.erase("ann");
-    wait("the object is named", || node.status()["to_restore"] == json!([frozen]));
+    eventually("the object is named", || node.status()["to_restore"] == json!([frozen]));
     assert!(text(&node.command(&["archive", "status"]).stdout).contains(&format!("restore    {frozen}")));
     assert!(!node.is_done(&inside));
     server.owner(&["restore", &frozen]);
-    wait("the erasure is done", || node.is_done(&inside));
+    eventually("the erasure is done", || node.is_done(&inside));
     assert_eq!(node.count("*"), (EVENTS - 2, String::new()));
     assert_eq!(node.status()["to_restore"], Value::Null);
 }
@@ -322,12 +310,12 @@ fn recovery_from_the_key_goes_on_around_an_object_in_glacier() {
     std::fs::create_dir(new.path().join("data")).expect("writable");
     std::fs::copy(lost.path().join("data/node.key"), new.path().join("data/node.key")).expect("it is there");
     let node = server.node(new.path(), "s3://logs", AT_ONCE, &KEYS);
-    wait("the other objects are listed", || node.count("user:=zoe").0 == 1);
-    wait("the frozen one is named", || node.status()["to_restore"] == json!([frozen]));
+    eventually("the other objects are listed", || node.count("user:=zoe").0 == 1);
+    eventually("the frozen one is named", || node.status()["to_restore"] == json!([frozen]));
     let (count, missing) = node.count("*");
     assert!(count < EVENTS && missing.contains(&frozen), "{count} {missing}");
     server.owner(&["restore", &frozen]);
-    wait("it is listed too", || node.count("*") == (EVENTS, String::new()));
+    eventually("it is listed too", || node.count("*") == (EVENTS, String::new()));
 }
 
 const AZURE_KEY: &str = "YSBrZXkgZm9yIHRlc3Rz";
@@ -342,7 +330,7 @@ fn azurite() -> Server {
         command
     });
     server.endpoint.push_str("/vigil");
-    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/programs/azure.cjs");
+    let program = input("clients/programs/azure.cjs");
     succeed(Command::new("node").arg(program).args([&server.endpoint, "vigil", AZURE_KEY, "logs"]), "azure.cjs");
     server
 }
@@ -430,7 +418,7 @@ fn old_events_move_through_the_xml_api_of_google() {
     let start =
         |settings| server.node(place.path(), "gs://logs/of/vigil", settings, &[("GOOGLE_BEARER_TOKEN", "test")]);
     let node = start(AT_ONCE);
-    wait("it warns of soft delete", || node.status()["notes"].to_string().contains("soft delete"));
+    eventually("it warns of soft delete", || node.status()["notes"].to_string().contains("soft delete"));
     drop(node);
     let confirmed = format!("{AT_ONCE}, old_versions_expire: true");
     start(&confirmed).check_all_operations();

@@ -4,6 +4,7 @@ use std::fs;
 use std::process::Command;
 
 use serde_json::json;
+use vigil_tests::input;
 
 use crate::{Daemon, Node, clients, free_port, python, rsyslog, succeed, syslog_ng};
 
@@ -53,7 +54,7 @@ fn level_host_and_service_are_right_for_every_sender() {
     client.ingest(&fs::read_to_string(json_lines).expect("Python wrote it"));
 
     let mut javascript = Command::new("node");
-    javascript.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/clients/programs/levels.cjs")).arg(node.address());
+    javascript.arg(input("clients/programs/levels.cjs")).arg(node.address());
     javascript.env("NODE_PATH", clients().join("node/node_modules"));
     client.ingest(&String::from_utf8_lossy(&succeed(&mut javascript, "levels.cjs").stdout));
 

@@ -1,14 +1,14 @@
 //! Tests `input: netflow` with softflowd, and what stages and rules make of flows.
 
 use std::net::{Ipv4Addr, Ipv6Addr, UdpSocket};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 use vigil_model::Timestamp;
 use vigil_tests::flows::{self, Flow};
-use vigil_tests::free_port;
+use vigil_tests::{accepted, eventually, free_port};
 
-use crate::{Node, TIME_LIMIT, assert_fields, program, succeed};
+use crate::{Node, assert_fields, program, succeed};
 
 const FLOWS: &str = "event.dataset:=netflow.flow";
 /// Few enough for the smallest socket buffer, since softflowd sends all at once.
@@ -199,17 +199,14 @@ fn geoip_threat_lists_and_sigma_rules_apply() {
     // A rule sees only what arrives after it has taken effect, so the flows are repeated.
     let pair = [flow("10.0.0.1:50123", "81.2.3.4:23"), flow("10.0.0.1:50124", "10.0.0.2:443")];
     socket.send(&flows::template(0)).expect("a datagram is sent");
-    let begun = Instant::now();
-    for sequence in (0..).step_by(pair.len()) {
+    let mut sequence = 0;
+    eventually("both rules match", || {
         socket.send(&flows::data(sequence, &pair)).expect("a datagram is sent");
-        std::thread::sleep(Duration::from_millis(300));
+        sequence += pair.len() as u32;
         let query = [("q", "event.action:=\"rule.match\""), ("class", "findings")];
         let findings = client.get("/v1/query", &query).expect("an answer").text;
-        if findings.contains("Telnet by destination.port") && findings.contains("Telnet by dst_port") {
-            break;
-        }
-        assert!(begun.elapsed() < TIME_LIMIT, "a rule has not matched: {findings}");
-    }
+        accepted(findings, |text| text.contains("Telnet by destination.port") && text.contains("Telnet by dst_port"))
+    });
 
     let telnet = node.one("destination.port:=23 | limit 1");
     assert_fields(

@@ -1,7 +1,6 @@
 //! Tests with util-linux's `logger`, over UDP and TCP, in both syslog formats.
 
 use std::process::Command;
-use std::time::Duration;
 
 use serde_json::json;
 
@@ -55,10 +54,10 @@ fn udp_rfc_5424() {
     let lines: Vec<&str> = lines.split_inclusive('\n').collect();
     assert_eq!(lines.len(), EVENTS);
     let part = node.place.path().join("part.log");
-    for some in lines.chunks(AT_ONCE) {
+    for (some, parts_sent) in lines.chunks(AT_ONCE).zip(1..) {
         std::fs::write(&part, some.concat()).expect("a file");
         succeed(logger(port).args(["--udp", "--rfc5424", "--file"]).arg(&part), "logger");
-        std::thread::sleep(Duration::from_millis(2));
+        node.expect_count("process.name:cron", parts_sent * AT_ONCE);
     }
     check(&node);
 }

@@ -26,21 +26,18 @@ mod windows;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output};
 use std::sync::OnceLock;
-use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use vigil_tests::{NodeOptions, NodeProcess, free_port};
+use vigil_tests::{NodeOptions, NodeProcess, eventually, free_port, input};
 
 /// Number of events that each program sends.
 pub(crate) const EVENTS: usize = 10_000;
-/// Timeout for all events to arrive. Generous, since the machine may be busy.
-const TIME_LIMIT: Duration = Duration::from_secs(120);
 
 /// Returns the directory of the fetched programs.
 fn clients() -> &'static Path {
     static PLACE: OnceLock<PathBuf> = OnceLock::new();
     PLACE.get_or_init(|| {
-        let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/clients");
+        let script = input("../scripts/clients");
         let output = Command::new(script).output().expect("a script can be run");
         let output_text = String::from_utf8_lossy(&output.stderr).into_owned();
         assert!(output.status.success(), "the programs cannot be fetched: {output_text}");
@@ -71,7 +68,7 @@ pub(crate) fn unpacked(path: &str) -> PathBuf {
 
 /// Runs a Python program of `tests/clients/programs` with the modules that were fetched.
 pub(crate) fn python(name: &str, arguments: &[&str]) -> Output {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/programs").join(name);
+    let file = input("clients/programs").join(name);
     let mut command = Command::new(clients().join("venv/bin/python"));
     succeed(command.arg(file).args(arguments), name)
 }
@@ -110,18 +107,13 @@ impl Node {
 
     /// Waits until `filter` finds `count` events. On timeout, panics with the status of the node's sources.
     pub(crate) fn expect_count(&self, filter: &str, count: usize) {
-        let begun = Instant::now();
         let client = self.process.client();
-        let mut found = 0;
-        while begun.elapsed() < TIME_LIMIT {
-            found = client.count(filter);
-            if found as usize >= count {
-                break;
-            }
-            std::thread::sleep(Duration::from_millis(50));
-        }
-        let status = client.get("/v1/status", &[]).expect("the node answers").json();
-        assert_eq!(found as usize, count, "{filter}: {:#}", status["ingest"]["sources"]);
+        let sources = || client.get("/v1/status", &[]).expect("the node answers").json()["ingest"]["sources"].take();
+        let found = eventually(&format!("{filter} finds {count} events"), || match client.count(filter) as usize {
+            found if found >= count => Ok(found),
+            found => Err(format!("{found}, with the sources {:#}", sources())),
+        });
+        assert_eq!(found, count, "{filter}: {:#}", sources());
     }
 
     /// The only event that `filter` finds.

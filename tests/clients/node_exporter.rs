@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::process::Stdio;
-use std::time::{Duration, Instant};
 
-use vigil_tests::{Client, free_port};
+use vigil_tests::remote_write::now_millis;
+use vigil_tests::{Client, eventually, free_port};
 
-use crate::{Daemon, Node, TIME_LIMIT, program};
+use crate::{Daemon, Node, program};
 
 const COLLECTORS: &str =
     "cpu diskstats filefd filesystem loadavg meminfo netdev netstat pressure sockstat stat time uname vmstat";
@@ -66,15 +66,14 @@ fn every_series_of_node_exporter_has_the_same_value() {
 
     // On a busy machine, some gauge jumps in every round. Each series must agree in one of them.
     let mut open: Option<BTreeMap<String, String>> = None;
-    let begun = Instant::now();
-    while open.as_ref().is_none_or(|open| !open.is_empty()) {
-        assert!(begun.elapsed() < TIME_LIMIT, "{open:#?}");
+    eventually("each series has agreed once", || {
         let before = exported(&exporter);
-        std::thread::sleep(Duration::from_millis(500));
+        let later_sample = format!("timestamp(node_time_seconds) * 1000 > {}", now_millis());
+        eventually("the node has read the values after the exporter", || !client.promql(&later_sample).is_empty());
         let ours = stored(&client);
         let after = exported(&exporter);
         if before.len() < 100 || after.len() < 100 {
-            continue;
+            return Err("the exporter has too few series".to_owned());
         }
         let open = open.get_or_insert_with(|| before.keys().map(|series| (series.clone(), String::new())).collect());
         open.retain(|series, seen| {
@@ -83,5 +82,6 @@ fn every_series_of_node_exporter_has_the_same_value() {
             *seen = format!("{before} then {after}, but {:?}", ours.get(series));
             !ours.get(series).is_some_and(|ours| agrees(series, *before, *ours, *after))
         });
-    }
+        if open.is_empty() { Ok(()) } else { Err(format!("{open:#?}")) }
+    });
 }

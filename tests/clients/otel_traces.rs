@@ -3,14 +3,14 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
-use vigil_tests::{Cluster, run};
+use vigil_tests::{Cluster, input, run};
 
 use crate::{Daemon, clients, python};
 
 /// Starts the service in Node.js, and returns it with its URL.
 fn start_stock(node_url: &str) -> (Daemon, String) {
     let mut command = Command::new("node");
-    command.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/clients/programs/traced_stock.cjs")).arg(node_url);
+    command.arg(input("clients/programs/traced_stock.cjs")).arg(node_url);
     command.env("NODE_PATH", clients().join("node/node_modules")).stdout(Stdio::piped());
     let mut stock = Daemon(command.spawn().expect("Node.js is installed"));
     let url = BufReader::new(stock.0.stdout.take().expect("it is piped")).lines().next();

@@ -10,9 +10,9 @@ use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, 
 use rustls::pki_types::{PrivateKeyDer, ServerName};
 use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Site, TestClock, free_port, run};
+use vigil_tests::{Cluster, Site, TIME_LIMIT, TestClock, free_port, run};
 
-use crate::{TIME_LIMIT, assert_fields};
+use crate::assert_fields;
 
 const GUIDE: &str = include_str!("../../docs/guides/windows.md");
 const WSMAN: &str = "http://schemas.dmtf.org/wbem/wsman/1/wsman";
@@ -200,10 +200,10 @@ fn activate(site: &Site, rule: &str) {
     site.wait("the rule is in force", |site| site.rule_set() != before);
 }
 
-fn await_finding(site: &Site, event: &Value) {
+fn has_finding(site: &Site, event: &Value) -> bool {
     let id = event["_id"].as_str().expect("an id");
     let query = [("q", "event.action:=\"rule.match\""), ("class", "findings")];
-    site.wait("the rule matches", |site| site.client().get("/v1/query", &query).expect("an answer").text.contains(id));
+    site.client().get("/v1/query", &query).expect("an answer").text.contains(id)
 }
 
 fn one(site: &Site, filter: &str) -> Value {
@@ -236,7 +236,7 @@ fn forwarded_events_are_like_those_of_a_file_and_match_sigma_rules() {
     let expected =
         [("CommandLine", "whoami /priv & echo £€😀"), ("wef.machine", "ws1.example.com"), ("wef.subscription", "main")];
     assert_fields(&forwarded, &expected.map(|(name, value)| (name, json!(value))));
-    await_finding(site, &forwarded);
+    site.wait("the rule matches", |site| has_finding(site, &forwarded));
 
     let end = envelope("http://schemas.microsoft.com/wbem/wsman/1/wsman/End", "", "");
     assert_eq!(machine.post("/wsman/SubscriptionManager/WEC", &end).expect("a response").0, 204);
@@ -405,7 +405,7 @@ fn events_of_agents_match_sigma_rules() {
         let filter = format!("Computer:=\"{machine}\"");
         site.wait(machine, |site| site.client().count(&filter) > 0);
         let event = one(site, &filter);
-        await_finding(site, &event);
+        site.wait("the rule matches", |site| has_finding(site, &event));
         assert_fields(&event, &[("EventID", json!(1)), ("Image", json!(image)), ("CommandLine", json!(command))]);
         assert!(event["_time"].as_str().expect("a time").starts_with("2026-01-02T03:04:05"), "{event}");
     }

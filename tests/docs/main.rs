@@ -9,7 +9,9 @@
 mod names;
 mod output;
 mod pages;
+mod requests;
 mod sandbox;
+mod served;
 mod shell;
 mod verdicts;
 mod yaml;

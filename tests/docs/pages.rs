@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use vigil_tests::input;
+
 /// The folders whose pages are checked. A scene is named after its page, so no two pages may have the same file name.
 const FOLDERS: [&str; 4] = ["docs/tutorials", "docs/operations", "docs/concepts", "docs/guides"];
 
@@ -39,7 +41,7 @@ impl Page {
 
 /// A path within the repository.
 pub(crate) fn repository(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(path)
+    input("../").join(path)
 }
 
 /// Returns all pages, or those whose file names `VIGIL_DOCS_PAGES` lists. The slowest folders come first.

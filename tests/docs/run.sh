@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Runs scene.sh, then blocks/*.sh of the current directory, and fails at the first command that fails.
-# The argument is the vigil program. Stdin is a socket to verdicts.rs, which judges the files in printed/.
+# The argument is the vigil program. Stdin is a socket to requests.rs, which settles the nodes and has the files in
+# printed/ judged.
 set -Eo pipefail
-program=$1 tests=${0%/*} where=scene edits=() steps=() sandbox=$PWD
-exec {verdicts}<&0 {transcript}>&1 < /dev/null
+program=$1 tests=${0%/*} where=scene edits=() steps=() sandbox=$PWD starts=0
+exec {requests}<&0 {transcript}>&1 < /dev/null
 declare -A nodes
 fail() {
     [[ ! -f $printed ]] || cat "$printed"
@@ -11,6 +12,12 @@ fail() {
     exit 1
 } >&$transcript
 trap 'fail $? "$BASH_COMMAND"' ERR
+
+# Sends a request, and waits for the reply, which it leaves in `reply`.
+request() {
+    echo "$*" >&$requests
+    read -r -u "$requests" reply
+}
 
 # For scenes: replaces a placeholder in all blocks. The replacement is expanded when its block runs.
 edit() { edits+=("$1" "$2"); }
@@ -21,8 +28,8 @@ aside() { if [[ $verdict != repeat ]]; then eval "${steps[$1]}"; fi; } >&$transc
 # For scenes: waits until a command succeeds.
 eventually() { until "$@" > /dev/null 2>&1; do sleep 0.1; done; }
 
-# For scenes: waits until a command prints a text.
-await_output() { until { "${@:2}" 2>&1 || :; } | grep -c -- "$1" > /dev/null; do sleep 0.2; done; }
+# For scenes: succeeds if a command prints a text.
+prints() { { "${@:2}" 2>&1 || :; } | grep -c -- "$1" > /dev/null; }
 # For scenes: runs a command that the page shows failing, and fails unless it ends with the given code.
 exits() {
     local status=0
@@ -72,19 +79,22 @@ stop_node() {
     [[ ${nodes[$address]} ]] || return 0
     kill "${nodes[$address]}" && wait "${nodes[$address]}"
     nodes[$address]=
+    request settle
 }
+
+is_ready_or_gone() { command curl -sf "http://$1/readyz" || ! kill -0 "${nodes[$1]}"; }
 
 # A node that would have a terminal of its own. It replaces the one with its address.
 up() {
-    local address=$VIGIL_HTTP
+    local address=$VIGIL_HTTP barrier=$sandbox/tmp/barrier-$((++starts))
     [[ $* =~ --http\ ([^ ]+) ]] && address=${BASH_REMATCH[1]}
     stop_node "$address"
-    "$program" up "$@" &
+    "$program" up --test-barrier "$barrier" "$@" &
     nodes[$address]=$!
-    until command curl -sf -o /dev/null "http://$address/readyz"; do
-        kill -0 "${nodes[$address]}" || return
-        sleep 0.05
-    done
+    eventually is_ready_or_gone "$address"
+    kill -0 "${nodes[$address]}" || return
+    request node "${nodes[$address]}" "$barrier"
+    request settle
 }
 
 # Ends a command that follows a stream, as Ctrl-C would.
@@ -93,7 +103,8 @@ briefly() { timeout -s KILL --foreground 1 "$@" || [[ $? == 137 ]]; }
 vigil() {
     case $1 in
         up) if ((BASH_SUBSHELL)); then exec "$program" "$@"; else up "${@:2}"; fi ;;
-        join | sync) "$program" "$@" ;;
+        join) "$program" "$@" && request settle ;;
+        sync) "$program" "$@" ;;
         *)
             if [[ $1 == tail || $2 == watch ]]; then briefly "$program" "$@"; return; fi
             # 6: the answer is partial, as while a member is stopped.
@@ -114,10 +125,9 @@ command -v logger > /dev/null || logger() { :; }
 run_and_compare() {
     local verdict=
     until [[ $verdict == continue ]]; do
-        [[ ! $verdict ]] || sleep 0.5
         eval "$text" > "$printed" 2>&1
-        echo "${printed##*/}" >&$verdicts
-        read -r -u "$verdicts" verdict
+        request judge "${printed##*/}"
+        verdict=$reply
     done
     cat "$printed"
 }
@@ -131,5 +141,6 @@ for block in "$PWD"/blocks/*.sh; do
     text=$(< "$block")$'\n'
     for ((nth = 0; nth < ${#edits[@]}; nth += 2)); do text=${text//"${edits[nth]}"/"${edits[nth + 1]}"}; done
     echo "--- $where"
+    request begin
     if [[ -f $printed ]]; then run_and_compare; else eval "$text"; fi
 done

@@ -6,9 +6,8 @@ use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
-use std::process::{Child, Command};
+use std::process::Command;
 use std::sync::OnceLock;
-use std::time::{Duration, Instant};
 
 use vigil_tests::vigil_bin;
 
@@ -16,8 +15,6 @@ use crate::pages::{Kind, Page, repository};
 use crate::sandbox::Sandbox;
 use crate::verdicts;
 
-/// Timeout for a page that hangs. A page normally takes seconds.
-const TIME_LIMIT: Duration = Duration::from_secs(600);
 /// Number of output lines shown for a failure.
 const SHOWN: usize = 25;
 
@@ -55,12 +52,20 @@ pub(crate) fn run(page: &Page) -> Vec<String> {
     command.arg(repository("tests/docs/run.sh")).arg(vigil_bin()).process_group(0);
     let command = command.stdout(output.try_clone().expect("a file can be shared")).stderr(output);
     let (socket, shells_end) = UnixStream::pair().expect("sockets are available");
-    let shell = command.stdin(OwnedFd::from(shells_end)).spawn().expect("there is bash");
-    let (has_succeeded, mut complaints) = std::thread::scope(|scope| {
-        let judge = scope.spawn(|| verdicts::serve(page, &mut sandbox, &socket));
-        let has_succeeded = finish(shell);
+    let mut shell = command.stdin(OwnedFd::from(shells_end)).spawn().expect("there is bash");
+    let group = ProcessGroup(shell.id());
+    let (has_succeeded, judged) = std::thread::scope(|scope| {
+        let judge = scope.spawn(|| {
+            // This also ends a shell that hangs, for which the judge panics.
+            let _group = group;
+            verdicts::serve(page, &mut sandbox, &socket)
+        });
+        let has_succeeded = shell.wait().expect("a child can be waited for").success();
         socket.shutdown(Shutdown::Both).expect("it is connected");
-        (has_succeeded, judge.join().expect("comparing does not panic"))
+        (has_succeeded, judge.join())
+    });
+    let mut complaints = judged.unwrap_or_else(|panic| {
+        vec![format!("{}: {}", page.name, panic.downcast_ref::<String>().map_or("the judge has panicked", |it| it))]
     });
     let output = last_output(&sandbox);
     if !has_succeeded {
@@ -71,15 +76,13 @@ pub(crate) fn run(page: &Page) -> Vec<String> {
     complaints
 }
 
-/// Waits for the shell, ends all that it has started, and returns whether it succeeded.
-fn finish(mut shell: Child) -> bool {
-    let begun = Instant::now();
-    while shell.try_wait().expect("a child can be asked").is_none() && begun.elapsed() < TIME_LIMIT {
-        std::thread::sleep(Duration::from_millis(50));
+/// A shell and all that it has started, such as nodes. They are killed on drop.
+struct ProcessGroup(u32);
+
+impl Drop for ProcessGroup {
+    fn drop(&mut self) {
+        Command::new("kill").args(["-KILL", "--", &format!("-{}", self.0)]).output().expect("kill exists");
     }
-    // The nodes are in the shell's process group.
-    Command::new("kill").args(["-KILL", "--", &format!("-{}", shell.id())]).output().expect("kill exists");
-    shell.wait().expect("it has ended").success()
 }
 
 fn last_output(sandbox: &Sandbox) -> String {

@@ -3,14 +3,15 @@
 //! A reader takes seconds between two commands, in which a node replicates, detects and notifies. Instead of pausing, a
 //! command that changes nothing is repeated until it prints what the page shows.
 
-use std::io::{BufRead, BufReader, Write};
 use std::os::unix::net::UnixStream;
 use std::time::{Duration, Instant};
 
 use regex::RegexSet;
+use vigil_tests::eventually;
 
 use crate::output;
 use crate::pages::{Block, Kind, Page};
+use crate::requests::Requests;
 use crate::sandbox::Sandbox;
 
 /// The commands that may be repeated.
@@ -41,28 +42,35 @@ pub(crate) fn is_compared(page: &Page, block: &Block) -> bool {
     !block.output.trim().is_empty() && !is_exempt
 }
 
-/// Answers the shell, which sends the line number of each command that it has run. Returns the differences.
-pub(crate) fn serve(page: &Page, sandbox: &mut Sandbox, mut shell: &UnixStream) -> Vec<String> {
+/// Answers the shell until it ends. Returns the differences.
+pub(crate) fn serve(page: &Page, sandbox: &mut Sandbox, socket: &UnixStream) -> Vec<String> {
     let reading = RegexSet::new(READING).expect("the patterns are valid");
+    let mut shell = Requests::new(socket);
     let mut complaints = Vec::new();
-    let mut differs_since = None;
-    for line in BufReader::new(shell).lines().map_while(Result::ok) {
-        let block = page.blocks_of(Kind::Shell).find(|block| line.parse() == Ok(block.line)).expect("a command");
+    while let Some(line) = shell.next_to_judge() {
+        let block = page.blocks_of(Kind::Shell).find(|block| block.line == line).expect("a command");
         let command = block.text.trim_end();
-        let diff = difference(block, sandbox);
-        let is_repeated = diff.is_some()
-            && reading.is_match(command)
-            && differs_since.get_or_insert_with(Instant::now).elapsed() < patience();
-        if !is_repeated {
-            differs_since = None;
-            complaints
-                .extend(diff.map(|diff| format!("{}:{line}: - shown, + printed\n$ {command}\n{diff}", page.name)));
+        let mut diff = difference(block, sandbox);
+        if diff.is_some() && reading.is_match(command) {
+            diff = difference_after_repeating(block, sandbox, &mut shell);
         }
-        if writeln!(shell, "{}", if is_repeated { "repeat" } else { "continue" }).is_err() {
-            break;
-        }
+        complaints.extend(diff.map(|diff| format!("{}:{line}: - shown, + printed\n$ {command}\n{diff}", page.name)));
+        shell.reply("continue");
     }
     complaints
+}
+
+/// A difference that stays is returned instead of failing the page, so that one run shows all of them.
+fn difference_after_repeating(block: &Block, sandbox: &mut Sandbox, shell: &mut Requests) -> Option<String> {
+    let begun = Instant::now();
+    eventually("the command prints what the page shows", || {
+        shell.reply("repeat");
+        let has_ended = shell.next_to_judge().is_none();
+        match difference(block, sandbox) {
+            Some(diff) if !has_ended && begun.elapsed() < patience() => Err(diff),
+            last => Ok(last),
+        }
+    })
 }
 
 fn difference(block: &Block, sandbox: &mut Sandbox) -> Option<String> {

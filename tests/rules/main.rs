@@ -5,7 +5,6 @@ mod files;
 mod sources;
 
 use std::path::Path;
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use vigil_tests::{Cluster, Site, run};
@@ -40,9 +39,7 @@ fn a_rule_that_is_edited_on_one_node_is_in_force_on_the_other() {
     let b = &cluster.sites[1];
     let stored = store(a, &json!({ "text": tries("low") }), true);
     let first = stored["stored"][0]["version"].clone();
-    let begun = Instant::now();
     b.wait("it is in force", |site| rule(site, "tries")["active_version"] == first);
-    eprintln!("in force on the other node after {:?}", begun.elapsed());
 
     let edited = store(b, &json!({ "text": tries("high") }), false);
     let second = edited["stored"][0]["version"].clone();
@@ -118,10 +115,7 @@ fn invalid_rules_are_reported_and_the_rest_is_stored() {
     assert!(code == Some(0) && notes.contains("1 of 2 events found"), "{out}{notes}");
     let (code, out, notes) = vigil(&["rules", "backtest", "tries"]);
     assert!(code == Some(0) && notes.contains("would have matched 1 events"), "{out}{notes}");
-    let begun = Instant::now();
-    let metric = || site.client().get("/metrics", &[]).expect("reachable").text.contains("vigil_rules_active 1\n");
-    while !metric() {
-        assert!(begun.elapsed() < Duration::from_secs(60), "the rule is in force");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    site.wait("the rule is in force", |site| {
+        site.client().get("/metrics", &[]).expect("reachable").text.contains("vigil_rules_active 1\n")
+    });
 }

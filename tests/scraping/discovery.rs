@@ -1,13 +1,13 @@
 //! Tests files and servers that list targets, and changes of the settings while the node runs.
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Site};
+use vigil_tests::{Cluster, Site, eventually};
 
 use crate::exporter::{Exporter, Reply};
-use crate::{beside_settings, get, query, start, targets, wait_for, wait_for_error, wait_until_absent, write_file};
+use crate::{beside_settings, fails_with, first_series, get, query, start, targets, write_file};
 
-fn wait_for_warning(site: &Site, text: &str) {
-    site.wait(text, |site| get(site, "/api/v1/targets", &[])["warnings"].to_string().contains(text));
+fn warns(site: &Site, text: &str) -> bool {
+    get(site, "/api/v1/targets", &[])["warnings"].to_string().contains(text)
 }
 
 #[test]
@@ -20,7 +20,7 @@ fn targets_follow_their_files_and_outlast_an_invalid_version() {
     let group = |team: &str| {
         format!("{{\n\t\t\"targets\": [\"{address}\", \"{address}\"],\n\t\t\"labels\": {{\"team\":\"{team}\"}}\n\t}}")
     };
-    wait_for_warning(site, "more.yml: No such file");
+    site.wait("it warns", |site| warns(site, "more.yml: No such file"));
 
     write_file(site, "blue.targets.json", &format!("[\n\t{}\n]\n", group("blue")));
     write_file(
@@ -28,22 +28,22 @@ fn targets_follow_their_files_and_outlast_an_invalid_version() {
         "more.yml",
         &format!("- targets: ['{address}', 'http://me:hunter2@{address}']\n  labels: {{team: red}}"),
     );
-    wait_for(site, r#"a{team="blue"} and on() a{team="red"}"#);
+    eventually("both files count", || first_series(site, r#"a{team="blue"} and on() a{team="red"}"#));
     assert_eq!(targets(site).len(), 2);
-    wait_for_warning(site, &format!("job `app`: `***@{address}` is not scraped"));
+    site.wait("it warns", |site| warns(site, &format!("job `app`: `***@{address}` is not scraped")));
 
     write_file(site, "blue.targets.json", "[{\"targets\": [");
-    wait_for_warning(site, "its previous targets are still scraped");
+    site.wait("it warns", |site| warns(site, "its previous targets are still scraped"));
     assert_eq!(targets(site).len(), 2);
     assert_eq!(get(site, "/v1/status", &[])["scraping"]["discovery_problems"], 2);
 
     write_file(site, "blue.targets.json", &format!("[{}, {}]", group("blue"), group("green")));
-    wait_for_error(site, "app", "more targets than its `target_limit` (2)");
+    site.wait("the scrape fails", |site| fails_with(site, "app", "more targets than its `target_limit` (2)"));
     std::fs::remove_file(beside_settings(site, "blue.targets.json")).expect("it exists");
-    wait_until_absent(site, r#"{team=~"blue|green"}"#);
-    wait_for(site, r#"a{team="red"}"#);
+    site.wait("the series end", |site| query(site, r#"{team=~"blue|green"}"#).is_empty());
+    eventually("the other file still counts", || first_series(site, r#"a{team="red"}"#));
     write_file(site, "more.yml", "");
-    wait_until_absent(site, r#"{job="app"}"#);
+    site.wait("the series end", |site| query(site, r#"{job="app"}"#).is_empty());
     assert_eq!(get(site, "/api/v1/targets", &[])["warnings"], Value::Null);
 }
 
@@ -57,17 +57,17 @@ fn targets_follow_an_http_server_and_outlast_its_failures() {
     let source = json!({"url": url, "refresh_interval": "100ms", "bearer_token": "tulip"});
     let cluster = start(&[json!({"job_name": "app", "http_sd_configs": [source]})]);
     let site = &cluster.sites[0];
-    wait_for(site, r#"a{team="blue"}"#);
+    eventually("the listed target is scraped", || first_series(site, r#"a{team="blue"}"#));
     assert_eq!(server.requests()[0].header("authorization"), "Bearer tulip");
     assert_eq!(exporter.requests()[0].header("authorization"), "");
 
     server.answer(|_| Reply::text(""));
-    wait_for_warning(site, "its previous targets are still scraped");
+    site.wait("it warns", |site| warns(site, "its previous targets are still scraped"));
     assert_eq!(targets(site).len(), 1);
     assert!(!get(site, "/api/v1/targets", &[]).to_string().contains("hunter2"));
 
     server.answer(|_| Reply::text("[]"));
-    wait_until_absent(site, r#"{job="app"}"#);
+    site.wait("the series end", |site| query(site, r#"{job="app"}"#).is_empty());
     assert_eq!(get(site, "/api/v1/targets", &[])["warnings"], Value::Null);
 }
 
@@ -88,9 +88,9 @@ fn the_network_policy_applies_to_discovered_targets_and_their_redirects() {
     let cluster = Cluster::with_settings(&[("site-a", &settings.to_string())]);
     let site = &cluster.sites[0];
     let refusal = "127.0.0.2 is in this node's `scrape.deny`";
-    wait_for_error(site, "direct", refusal);
-    wait_for_error(site, "redirected", refusal);
-    wait_for_warning(site, refusal);
+    site.wait("the scrape fails", |site| fails_with(site, "direct", refusal));
+    site.wait("the scrape fails", |site| fails_with(site, "redirected", refusal));
+    site.wait("it warns", |site| warns(site, refusal));
     closed.set_nonblocking(true).expect("a socket");
     assert!(closed.accept().is_err(), "nothing has connected");
 }
@@ -106,10 +106,10 @@ fn a_prometheus_file_is_reloaded_and_an_invalid_one_changes_nothing() {
     };
     prometheus("");
     site.write_settings("scrape: {config_file: prometheus.yml}");
-    wait_for(site, "b");
+    eventually("the job is scraped", || first_series(site, "b"));
 
     prometheus("metric_relabel_configs: [{source_labels: [__name__], regex: b, action: drop}]");
-    wait_for(site, "a unless on() b");
+    eventually("the new rule applies", || first_series(site, "a unless on() b"));
     let gaps = query(site, "changes((count(up) or vector(0))[5m:50ms]) > 1");
     assert_eq!(gaps, [Value::Null; 0], "the target was not ended and started anew");
 

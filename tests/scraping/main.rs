@@ -64,24 +64,14 @@ fn query(site: &Site, promql: &str) -> Vec<Value> {
     site.client().prometheus("query", &[("query", promql)])["data"]["result"].as_array().expect("a list").clone()
 }
 
-/// Waits until a query has a result, and returns its first series.
-fn wait_for(site: &Site, promql: &str) -> Value {
-    let found = std::cell::RefCell::new(None);
-    site.wait(promql, |site| {
-        found.replace(query(site, promql).into_iter().next());
-        found.borrow().is_some()
-    });
-    found.take().expect("the wait has ended")
+/// Returns the first series of an instant query.
+fn first_series(site: &Site, promql: &str) -> Option<Value> {
+    query(site, promql).into_iter().next()
 }
 
-fn wait_until_absent(site: &Site, promql: &str) {
-    site.wait(&format!("{promql} has no result"), |site| query(site, promql).is_empty());
-}
-
-/// Waits until the last error of a job's target contains `text`.
-fn wait_for_error(site: &Site, job: &str, text: &str) {
-    let has_error = |site: &Site| target(site, job)["lastError"].as_str().is_some_and(|error| error.contains(text));
-    site.wait(&format!("{job} fails with `{text}`"), has_error);
+/// Whether the last error of a job's target contains `text`.
+fn fails_with(site: &Site, job: &str, text: &str) -> bool {
+    target(site, job)["lastError"].as_str().is_some_and(|error| error.contains(text))
 }
 
 /// Runs a command against the site, and returns all that it printed.

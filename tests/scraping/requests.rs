@@ -5,9 +5,10 @@ use std::io::Write;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde_json::json;
+use vigil_tests::eventually;
 
 use crate::exporter::{Exporter, Reply, Request};
-use crate::{get, job, query, start, wait_for, wait_for_error, write_file};
+use crate::{fails_with, first_series, get, job, query, start, write_file};
 
 const GZIP: &str = "content-encoding: gzip";
 const OPEN_METRICS: &str = "content-type: application/openmetrics-text; version=1.0.0";
@@ -63,11 +64,11 @@ fn every_valid_response_is_read_and_no_part_of_an_invalid_one_is_stored() {
     let cluster = start(&jobs);
     let site = &cluster.sites[0];
     for name in valid {
-        wait_for(site, &format!(r#"a{{job="{name}"}} == 1"#));
+        eventually("the response is stored", || first_series(site, &format!(r#"a{{job="{name}"}} == 1"#)));
     }
     for (name, error) in invalid.into_iter().chain([("closed", "cannot connect"), ("staying", "302")]) {
-        wait_for_error(site, name, error);
-        wait_for(site, &format!(r#"up{{job="{name}"}} == 0"#));
+        site.wait("the scrape fails", |site| fails_with(site, name, error));
+        eventually("the target is down", || first_series(site, &format!(r#"up{{job="{name}"}} == 0"#)));
     }
     let stored = query(site, "count_over_time(a[1h])");
     assert_eq!(stored.len(), valid.len(), "{}", json!(stored));
@@ -98,12 +99,12 @@ fn credentials_are_read_for_every_scrape_and_follow_no_redirect_to_another_serve
         job("bearer", &exporter.address, json!({"authorization": {"credentials_file": "token"}})),
     ]);
     let site = &cluster.sites[0];
-    wait_for(site, r#"a{job="here"} and on() a{job="away"}"#);
+    eventually("both redirects are followed", || first_series(site, r#"a{job="here"} and on() a{job="away"}"#));
     assert!(elsewhere.requests().iter().all(|request| request.header("authorization").is_empty()));
 
-    wait_for_error(site, "bearer", "cannot read");
+    site.wait("the scrape fails", |site| fails_with(site, "bearer", "cannot read"));
     write_file(site, "token", "first\n");
-    wait_for_error(site, "bearer", "401");
+    site.wait("the scrape fails", |site| fails_with(site, "bearer", "401"));
     write_file(site, "token", "second\n");
-    wait_for(site, r#"a{job="bearer"}"#);
+    eventually("the new token is sent", || first_series(site, r#"a{job="bearer"}"#));
 }

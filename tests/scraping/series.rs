@@ -1,10 +1,10 @@
 //! Tests the series that scrapes write, and what the node tells about its targets.
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Site};
+use vigil_tests::{Cluster, Site, eventually};
 
 use crate::exporter::{Exporter, Reply};
-use crate::{command, get, job, query, settings, start, target, wait_for, wait_for_error, wait_until_absent};
+use crate::{command, fails_with, first_series, get, job, query, settings, start, target};
 
 #[test]
 fn series_have_the_labels_of_their_target_and_end_when_they_leave() {
@@ -17,8 +17,10 @@ fn series_have_the_labels_of_their_target_and_end_when_they_leave() {
     let labels = json!({
         "__name__": "a_total", "job": "app", "exported_job": "own", "instance": exporter.address, "vigil_node": "site-a",
     });
-    assert_eq!(wait_for(site, "a_total == 7")["metric"], labels);
-    wait_for(site, "up == 1 and scrape_samples_scraped == 3 and scrape_samples_post_metric_relabeling == 2");
+    assert_eq!(eventually("it is scraped", || first_series(site, "a_total == 7"))["metric"], labels);
+    eventually("the scrape has its own series", || {
+        first_series(site, "up == 1 and scrape_samples_scraped == 3 and scrape_samples_post_metric_relabeling == 2")
+    });
     let names = json!([
         "a_total",
         "b",
@@ -33,10 +35,10 @@ fn series_have_the_labels_of_their_target_and_end_when_they_leave() {
 
     // Without stale markers, these series would stay for five minutes, which is longer than a test waits.
     exporter.answer(|_| Reply::text("a_total{job=\"own\"} 8\n"));
-    wait_for(site, "a_total == 8 unless on() b");
+    eventually("the series that left has ended", || first_series(site, "a_total == 8 unless on() b"));
     exporter.answer(|_| Reply::with(503, &[], b"a_total 9\n"));
-    wait_for(site, "up == 0 unless on() a_total");
-    wait_for_error(site, "app", "503");
+    eventually("all series have ended", || first_series(site, "up == 0 unless on() a_total"));
+    site.wait("the scrape fails", |site| fails_with(site, "app", "503"));
     assert_eq!(target(site, "app")["health"], "down");
     let listed = command(site, &["targets"]);
     assert!(listed.contains("down") && listed.contains("/metrics: the target "), "{listed}");
@@ -46,9 +48,9 @@ fn series_have_the_labels_of_their_target_and_end_when_they_leave() {
     }
 
     exporter.answer(|_| Reply::text("b 2\n"));
-    wait_for(site, "b == 2");
+    eventually("it is scraped again", || first_series(site, "b == 2"));
     site.write_settings(&settings(&[]));
-    wait_until_absent(site, r#"{job="app"}"#);
+    site.wait("the series end", |site| query(site, r#"{job="app"}"#).is_empty());
     assert_eq!(get(site, "/v1/status", &[])["scraping"], Value::Null);
 }
 
@@ -82,10 +84,10 @@ fn samples_beyond_the_limit_of_the_node_are_reported_and_the_others_go_on() {
     limited["metrics"] = json!({"max_series": 6});
     let cluster = Cluster::with_settings(&[("site-a", &limited.to_string())]);
     let site = &cluster.sites[0];
-    wait_for(site, "a == 1");
+    eventually("it is scraped", || first_series(site, "a == 1"));
     exporter.answer(|_| Reply::text("surplus 1\na 2\n"));
-    wait_for_error(site, "app", "surplus{");
-    wait_for(site, "a == 2 and on() up == 1");
+    site.wait("the scrape fails", |site| fails_with(site, "app", "surplus{"));
+    eventually("the other series go on", || first_series(site, "a == 2 and on() up == 1"));
     assert_eq!(get(site, "/v1/status", &[])["scraping"]["not_stored"], 1);
 }
 
@@ -102,8 +104,8 @@ fn the_list_of_targets_hides_credentials_and_respects_the_scope_of_a_token() {
         [("blue", limited), ("red", keys), ("gone", dropping)].map(|(name, keys)| job(name, &exporter.address, keys));
     let cluster = start(&jobs);
     let site = &cluster.sites[0];
-    wait_for(site, r#"up{job="red"} == 1"#);
-    wait_for_error(site, "blue", "a series of a exceeds `label_limit`");
+    eventually("it is scraped", || first_series(site, r#"up{job="red"} == 1"#));
+    site.wait("the scrape fails", |site| fails_with(site, "blue", "a series of a exceeds `label_limit`"));
     assert!(exporter.requests().iter().any(|request| request.path.contains("api_token=hunter2")));
     let all = get(site, "/api/v1/targets", &[]);
     assert_eq!(all["data"]["droppedTargetCounts"]["gone"], 1);

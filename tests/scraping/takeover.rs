@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use serde_json::json;
 use vigil_tests::remote_write::{Series, now_millis};
-use vigil_tests::{Cluster, Proxy, Release, Site, test_each_release};
+use vigil_tests::{Cluster, Proxy, Release, Site, eventually, test_each_release};
 
 use crate::exporter::{Exporter, Reply, Request};
-use crate::{query, settings, target, wait_for, wait_for_error};
+use crate::{fails_with, first_series, query, settings, target};
 
 const NAMES: [&str; 2] = ["site-a", "site-b"];
 /// So many requests in a row from one site show that it scrapes alone.
@@ -33,30 +33,32 @@ fn settings_of(name: &str, exporter: &Exporter) -> String {
     settings(&[json!({"job_name": "app", "bearer_token": name, "static_configs": [group]})])
 }
 
-/// Waits until the sites agree on one of them, which alone asks the exporter. Returns its index.
-fn wait_for_one_scraper(cluster: &Cluster, exporter: &Exporter) -> usize {
+/// Checks that the sites come to agree on one of them, which alone asks the exporter. Returns its index.
+#[track_caller]
+fn assert_one_scrapes(cluster: &Cluster, exporter: &Exporter) -> usize {
     let begin = exporter.requests().len();
-    let scraper = std::cell::Cell::new(None);
-    cluster.sites[0].wait("one site scrapes", |_| {
+    eventually("one site scrapes", || {
         let requests = exporter.requests();
-        let Some(recent) = requests[begin..].last_chunk::<STRETCH>() else { return false };
+        let recent = requests[begin..].last_chunk::<STRETCH>()?;
         let name = sender(&recent[0]);
         let agrees = |(site, own_name): (&Site, &str)| {
             let shown = target(site, "app");
             shown["scrapedBy"] == name && shown["health"] == "up" && shown["standby"] == (own_name != name)
         };
-        scraper.set(NAMES.iter().position(|known| *known == name));
-        recent.iter().all(|request| sender(request) == name) && cluster.sites.iter().zip(NAMES).all(agrees)
-    });
-    scraper.get().expect("a site has sent the requests")
+        let is_alone = recent.iter().all(|request| sender(request) == name);
+        let is_agreed = is_alone && cluster.sites.iter().zip(NAMES).all(agrees);
+        NAMES.iter().position(|known| *known == name).filter(|_| is_agreed)
+    })
 }
 
-/// Waits until a site has taken over and has stored a new sample.
-fn wait_for_takeover(cluster: &Cluster, index: usize) {
+/// Checks that a site takes over and stores a new sample.
+#[track_caller]
+fn assert_takes_over(cluster: &Cluster, index: usize) {
     let site = &cluster.sites[index];
     site.wait("it takes over", |site| target(site, "app")["scrapedBy"] == NAMES[index]);
-    let value = wait_for(site, "requests_total")["value"][1].as_str().expect("a number").to_owned();
-    wait_for(site, &format!("requests_total > {value}"));
+    let series = eventually("it has a sample", || first_series(site, "requests_total"));
+    let value = series["value"][1].as_str().expect("a number");
+    eventually("it stores a new one", || first_series(site, &format!("requests_total > {value}")));
 }
 
 fn assert_one_series_without_resets(site: &Site) {
@@ -70,25 +72,27 @@ fn the_next_site_takes_over_after_a_crash_a_refusal_and_the_removal_of_the_job()
     let exporter = Exporter::start(counting(""));
     let mut cluster = Cluster::with_settings(&[]);
     NAMES.iter().for_each(|name| cluster.join_with_settings(name, &settings_of(name, &exporter)));
-    let first = wait_for_one_scraper(&cluster, &exporter);
+    let first = assert_one_scrapes(&cluster, &exporter);
     let second = 1 - first;
 
     cluster.sites[first].kill();
-    wait_for_takeover(&cluster, second);
+    assert_takes_over(&cluster, second);
     cluster.sites[first].start();
-    assert_eq!(wait_for_one_scraper(&cluster, &exporter), first);
+    assert_eq!(assert_one_scrapes(&cluster, &exporter), first);
 
     exporter.answer(counting(NAMES[first]));
-    wait_for_takeover(&cluster, second);
-    wait_for_error(&cluster.sites[first], "app", "403");
+    assert_takes_over(&cluster, second);
+    cluster.sites[first].wait("the scrape fails", |site| fails_with(site, "app", "403"));
     cluster.sites[first].wait("it stands by", |site| target(site, "app")["standby"] == true);
-    wait_for(&cluster.sites[first], "count_over_time(up[2s]) > 1 and min_over_time(up[2s]) == 1");
+    eventually("the target counts as up", || {
+        first_series(&cluster.sites[first], "count_over_time(up[2s]) > 1 and min_over_time(up[2s]) == 1")
+    });
     exporter.answer(counting(""));
-    assert_eq!(wait_for_one_scraper(&cluster, &exporter), first);
+    assert_eq!(assert_one_scrapes(&cluster, &exporter), first);
 
     // A member without the job is not waited for, although it is connected and comes first.
     cluster.sites[first].write_settings(&settings(&[]));
-    wait_for_takeover(&cluster, second);
+    assert_takes_over(&cluster, second);
     cluster.sites.iter().for_each(assert_one_series_without_resets);
 }
 
@@ -108,13 +112,13 @@ fn both_sides_of_a_partition_scrape_and_their_samples_form_one_series() {
         proxies.push(proxy);
     }
     cluster.sites[1].join_by(&cluster.sites[0].invite());
-    let first = wait_for_one_scraper(&cluster, &exporter);
+    let first = assert_one_scrapes(&cluster, &exporter);
 
     proxies.iter().for_each(|proxy| proxy.cut(true));
-    wait_for_takeover(&cluster, 1 - first);
-    wait_for_takeover(&cluster, first);
+    assert_takes_over(&cluster, 1 - first);
+    assert_takes_over(&cluster, first);
     proxies.iter().for_each(|proxy| proxy.cut(false));
-    assert_eq!(wait_for_one_scraper(&cluster, &exporter), first);
+    assert_eq!(assert_one_scrapes(&cluster, &exporter), first);
     cluster.sites.iter().for_each(assert_one_series_without_resets);
 }
 
@@ -132,7 +136,9 @@ fn every_site_scrapes_its_own_localhost() {
     let exporter = Exporter::of("a 1\n");
     let local = settings(&[crate::job("app", &exporter.address, json!({}))]);
     let cluster = Cluster::with_settings(&NAMES.map(|name| (name, local.as_str())));
-    wait_for(&cluster.sites[0], "count(count by (vigil_node) (count_over_time(a[3s]) >= 4)) == 2");
+    eventually("both have samples", || {
+        first_series(&cluster.sites[0], "count(count by (vigil_node) (count_over_time(a[3s]) >= 4)) == 2")
+    });
 }
 
 test_each_release!(no_target_is_left_to_a_member_of_an_earlier_release);
@@ -144,7 +150,9 @@ fn no_target_is_left_to_a_member_of_an_earlier_release(release: Release) {
     let mut cluster = Cluster::with_settings(&[("site-a", "")]);
     cluster.join_released(release);
     cluster.sites[0].write_settings(&settings(&[job]));
-    wait_for(&cluster.sites[0], "count(count_over_time(a[1h]) >= 4) == 12");
+    eventually("every target is scraped", || {
+        first_series(&cluster.sites[0], "count(count_over_time(a[1h]) >= 4) == 12")
+    });
 
     cluster.sites[0].client().ingest(r#"{"message": "after the samples"}"#);
     cluster.sites[1].wait("it still replicates", |site| site.client().count("samples") == 1);

@@ -8,9 +8,10 @@ use rustls::pki_types::PrivateKeyDer;
 use rustls::server::WebPkiClientVerifier;
 use rustls::{RootCertStore, ServerConfig, SupportedProtocolVersion};
 use serde_json::{Value, json};
+use vigil_tests::eventually;
 
 use crate::exporter::Exporter;
-use crate::{job, start, wait_for, wait_for_error, write_file};
+use crate::{fails_with, first_series, job, start, write_file};
 
 const NAME: &str = "exporter.test";
 
@@ -68,13 +69,13 @@ fn a_target_is_scraped_only_if_its_certificate_passes() {
         https_job("outdated", &current, json!({"insecure_skip_verify": true, "min_version": "TLS13"})),
     ]);
     let site = &cluster.sites[0];
-    wait_for_error(site, "trusted", "ca.pem");
+    site.wait("the scrape fails", |site| fails_with(site, "trusted", "ca.pem"));
     write_file(site, "ca.pem", &(listed.cert.pem() + &expired.cert.pem()));
-    wait_for(site, r#"a{job="trusted"} and on() a{job="unverified"}"#);
-    wait_for_error(site, "stranger", "invalid peer certificate");
-    wait_for_error(site, "expired", "expired");
-    wait_for_error(site, "misnamed", "not valid for name");
-    wait_for_error(site, "outdated", "TLS 1.3");
+    eventually("both are scraped", || first_series(site, r#"a{job="trusted"} and on() a{job="unverified"}"#));
+    site.wait("the scrape fails", |site| fails_with(site, "stranger", "invalid peer certificate"));
+    site.wait("the scrape fails", |site| fails_with(site, "expired", "expired"));
+    site.wait("the scrape fails", |site| fails_with(site, "misnamed", "not valid for name"));
+    site.wait("the scrape fails", |site| fails_with(site, "outdated", "TLS 1.3"));
 }
 
 #[test]
@@ -86,7 +87,7 @@ fn a_renewed_client_certificate_is_used_without_a_reload() {
     let site = &cluster.sites[0];
     write_file(site, "ca.pem", &server.cert.pem());
     write_file(site, "client.pem", &(refused.cert.pem() + &refused.key.serialize_pem()));
-    wait_for_error(site, "app", "TLS failed");
+    site.wait("the scrape fails", |site| fails_with(site, "app", "TLS failed"));
     write_file(site, "client.pem", &(accepted.cert.pem() + &accepted.key.serialize_pem()));
-    wait_for(site, "a");
+    eventually("it is scraped", || first_series(site, "a"));
 }

@@ -75,6 +75,14 @@ pub(crate) fn add_process(process: &Arc<Process>) {
     NODES.with_borrow_mut(|nodes| nodes.push(Node { process: Arc::downgrade(process), identity: None }));
 }
 
+/// Makes [`settle`] wait for a node that somebody else has started with `--test-barrier`, for as long as it runs.
+pub fn adopt_node(pid: u32, socket: PathBuf) {
+    let process = Arc::new(Process { pid, contact: Contact::Barrier(socket) });
+    add_process(&process);
+    // Dropping it would make the node count as stopped.
+    std::mem::forget(process);
+}
+
 pub(crate) fn add_proxy(link: &Arc<LinkState>) {
     PROXIES.with_borrow_mut(|proxies| proxies.push(Arc::downgrade(link)));
 }

@@ -26,7 +26,7 @@ pub mod splunk;
 mod usage;
 mod web_server;
 
-pub use barrier::{Unsettled, settle, unsettled};
+pub use barrier::{Unsettled, adopt_node, settle, unsettled};
 pub use client::{Answer, Client};
 pub use clock::TestClock;
 pub use cluster::{Cluster, Site};

@@ -1,11 +1,10 @@
 //! A web server on loopback that tests stop and start again.
 
-use std::io::Write;
+use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
-use std::time::Duration;
 
 use crate::{ReceivedRequest, free_port};
 
@@ -75,7 +74,8 @@ fn answer(mut stream: TcpStream, got: &Mutex<Vec<ReceivedRequest>>) -> Option<()
         Some(url) => format!("302 Found\r\nlocation: {url}"),
         None if path == "/error" || path == "/flaky" && !is_third => "500 Oops".to_owned(),
         None if path == "/hang" => {
-            std::thread::sleep(Duration::from_secs(60));
+            // This returns when the client hangs up.
+            stream.read_to_end(&mut Vec::new()).ok()?;
             return None;
         }
         None => "200 OK".to_owned(),

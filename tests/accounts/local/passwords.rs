@@ -1,7 +1,9 @@
 //! Tests of the first administrator, invitations, changing and resetting passwords, and the limits on guessing them.
 
 use serde_json::json;
-use vigil_tests::Cluster;
+use vigil_model::Timestamp;
+use vigil_tests::remote_write::now_millis;
+use vigil_tests::{Cluster, eventually};
 
 use super::{Node, OTHER_PASSWORD, PASSWORD, get, ok, post, refused, text};
 
@@ -70,9 +72,9 @@ fn failures_look_alike_and_are_audited_without_names_or_secrets() {
 fn an_invitation_works_once_and_a_reset_voids_all_before_it() {
     let node = Node::start(&[]);
     let admin = node.admin();
-    let invite = |order| text(&node.post("/v1/users/bob/invitation", &admin, &order), "invitation");
+    let invite = |order| node.post("/v1/users/bob/invitation", &admin, &order);
     let replaced = node.invite(&admin, "bob");
-    let invitation = invite(json!({}));
+    let invitation = text(&invite(json!({})), "invitation");
     for wrong in [&replaced, &invitation[..invitation.len() - 1], "vigil_invite_ü"] {
         refused(&node.accept(wrong, PASSWORD), "wrong_invitation");
     }
@@ -85,8 +87,10 @@ fn an_invitation_works_once_and_a_reset_voids_all_before_it() {
     let brief = invite(json!({"for_s": 1}));
     assert_eq!(node.get("/v1/me", &session).status, 401);
     refused(&node.login("bob", PASSWORD, ""), "sign_in_failed");
-    std::thread::sleep(std::time::Duration::from_millis(1_100));
-    refused(&node.accept(&brief, OTHER_PASSWORD), "wrong_invitation");
+    let expires: Timestamp = text(&brief, "expires").parse().expect("a time");
+    assert!(expires.millis() <= now_millis() + 1_000, "{}", brief.text);
+    eventually("the invitation has expired", || now_millis() > expires.millis());
+    refused(&node.accept(&text(&brief, "invitation"), OTHER_PASSWORD), "wrong_invitation");
     refused(&node.post("/v1/users/ada/invitation", &admin, &json!({})), "own_account");
 }
 

@@ -2,10 +2,9 @@
 
 use std::path::PathBuf;
 use std::process::Output;
-use std::time::{Duration, Instant};
 
 use serde_json::json;
-use vigil_tests::run;
+use vigil_tests::{eventually, run};
 
 use super::{Node, OTHER_PASSWORD, PASSWORD, ok, refused, step, text, totp};
 
@@ -82,10 +81,8 @@ fn only_a_command_that_waits_in_the_data_directory_recovers() {
     let draft = node.place.path().join("draft");
     std::fs::write(&draft, request.to_string()).expect("writable");
     std::fs::rename(draft, data_dir(&node).join("recovery.request")).expect("movable");
-    let begun = Instant::now();
-    while !node.process.printed().contains("no command waits for it") || !leftovers(&node).is_empty() {
-        assert!(begun.elapsed() < Duration::from_secs(120), "{}", node.process.printed());
-        std::thread::sleep(Duration::from_millis(100));
-    }
+    eventually("the request is discarded", || {
+        node.process.printed().contains("no command waits for it") && leftovers(&node).is_empty()
+    });
     ok(&node.login("ada", PASSWORD, ""));
 }

@@ -1,9 +1,7 @@
 //! Tests of listing sessions and ending single ones.
 
-use std::time::{Duration, Instant};
-
 use serde_json::{Value, json};
-use vigil_tests::{Answer, Client, Cluster, Release, test_each_release};
+use vigil_tests::{Answer, Client, Cluster, Release, eventually, test_each_release};
 
 use super::commands::User;
 use super::{Node, PASSWORD, get, ok, post, refused, text};
@@ -74,11 +72,7 @@ fn no_session_begins_that_could_not_be_listed() {
     let node = Node::start(&[("VIGIL_STORAGE__MAX_DISK", "64MiB"), ("VIGIL_STORAGE__RESERVE", "0")]);
     let admin = node.admin();
     std::fs::write(node.place.path().join("data/ballast"), vec![0; 65 << 20]).expect("writable");
-    let begun = Instant::now();
-    while node.post("/v1/ingest", &admin, &json!({})).status != 507 {
-        assert!(begun.elapsed() < Duration::from_secs(120), "the disk does not fill");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    eventually("the disk is full", || node.post("/v1/ingest", &admin, &json!({})).status == 507);
     let answer = node.post("/v1/auth/login", &admin, &json!({"name": "ada", "password": PASSWORD}));
     ok(&node.get("/v1/me", &admin));
     assert!(answer.status == 507 && answer.json()["session"].is_null(), "{}", answer.text);

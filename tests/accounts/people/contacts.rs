@@ -1,9 +1,9 @@
 //! Tests that a user is paged through their contacts, and that these stay private and erasable.
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Receiver};
+use vigil_tests::{Cluster, Receiver, eventually};
 
-use super::{Caller, node, wait};
+use super::{Caller, node};
 
 const ADDRESS: &str = "pager-of-zebra";
 
@@ -34,12 +34,12 @@ fn a_user_is_paged_at_an_address_that_others_cannot_see_and_that_is_erased_with_
     activate("rules/disk", "title: Disk full\nid: disk\nlevel: high\nquery: disk\nwindow: 1d\nwhen: count > 0\n");
     ada.ok("POST", "/v1/ingest", &json!({"message": "disk full"}));
     let counts = || reader.get("/v1/oncall/report")["people"][0].clone();
-    wait("the page is recorded", || counts()["pages"] == 1 && !receiver.got().is_empty());
+    eventually("the page is recorded", || counts()["pages"] == 1 && !receiver.got().is_empty());
     let page = receiver.got().remove(0);
     assert_eq!(page["data"]["address"], ADDRESS);
     let incident = format!("/v1/incidents/{}", page["data"]["incidents"][0].as_str().expect("an id"));
     zebra.ok("POST", &incident, &json!({"decision": "acknowledge"}));
-    wait("the acknowledgement is counted", || counts()["acknowledged"] == 1);
+    eventually("the acknowledgement is counted", || counts()["acknowledged"] == 1);
     assert_eq!(counts()["name"], "zebra");
     let draft = || reader.get(&format!("{incident}/postmortem")).to_string();
     assert!(draft().contains("| acknowledged | zebra |") && !draft().contains(ADDRESS), "{}", draft());
@@ -52,7 +52,7 @@ fn a_user_is_paged_at_an_address_that_others_cannot_see_and_that_is_erased_with_
     ada.ok("DELETE", "/v1/users/zebra", &Value::Null);
     assert_eq!(ada.refusal("GET", path, &Value::Null), "unknown_user");
     assert_eq!(ada.get("/v1/oncall/routing")["problems"][0]["id"], "night");
-    wait("the name is gone", || !draft().contains("zebra") && counts()["name"] != "zebra");
+    eventually("the name is gone", || !draft().contains("zebra") && counts()["name"] != "zebra");
 }
 
 #[test]
@@ -63,13 +63,13 @@ fn an_edit_that_a_concurrent_one_replaces_is_reported_until_the_next() {
         ada.at(node).ok("PUT", "/v1/oncall/contacts/me", &json!({"next_after": format!("{minutes}m")}));
     };
     let is_reported = |node: &_| ada.at(node).get("/v1/oncall/routing").to_string().contains("two nodes at once");
-    wait("the session has arrived", || ada.at(cluster.sites[1].node()).is_signed_in());
+    eventually("the session has arrived", || ada.at(cluster.sites[1].node()).is_signed_in());
     cluster.each_alone(|index, site| {
         save(site.node(), index + 1);
         save(site.node(), index + 3);
         assert!(!is_reported(site.node()));
     });
-    wait("both report it", || cluster.sites.iter().all(|site| is_reported(site.node())));
+    eventually("both report it", || cluster.sites.iter().all(|site| is_reported(site.node())));
     save(cluster.sites[0].node(), 5);
-    wait("it is settled", || cluster.sites.iter().all(|site| !is_reported(site.node())));
+    eventually("it is settled", || cluster.sites.iter().all(|site| !is_reported(site.node())));
 }

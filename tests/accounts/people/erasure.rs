@@ -1,9 +1,9 @@
 //! Tests that the personal data of accounts is reported, erased on request, and not lost otherwise.
 
 use serde_json::{Value, json};
-use vigil_tests::NodeProcess;
+use vigil_tests::{NodeProcess, eventually};
 
-use super::{Caller, node, wait};
+use super::{Caller, node};
 
 fn stored_values(admin: &Caller) -> usize {
     admin.rows("audit").iter().filter(|row| row["event.action"] == "personal.store").count()
@@ -33,7 +33,7 @@ fn report_and_erase_cover_an_account() {
     let erased = erase("user.email:\"ben@x.example\"", false);
     assert_eq!((&erased["events"], erased["account_requests"].as_array().map(Vec::len)), (&json!(1), Some(1)));
     assert!(!ben.is_signed_in() && ben.sign_in("ben").is_none());
-    wait("every version is destroyed", || {
+    eventually("every version is destroyed", || {
         let erasures = ada.get("/v1/privacy/erasures");
         erasures["erasures"].as_array().expect("a list").iter().all(|erasure| erasure["state"] == "done")
     });
@@ -70,6 +70,6 @@ fn retention_spares_accounts_and_deletes_later_events() {
     let ada = Caller::first_admin(&node);
     ada.ok("PUT", "/v1/groups/marker", &json!({}));
     let is_there = || ada.rows("audit").iter().any(|row| row["event.action"] == "group.set");
-    wait("an audit event after the account is retired", || !is_there());
+    eventually("an audit event after the account is retired", || !is_there());
     assert!(ada.sign_in("ada").is_some());
 }

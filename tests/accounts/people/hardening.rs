@@ -1,10 +1,10 @@
 //! Tests of `vigil doctor --security`, and of credentials after a join, a cut link, a removal and an upgrade.
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Release, Site, releases_are_available, run};
+use vigil_tests::{Cluster, Release, Site, eventually, releases_are_available, run, unsettled};
 
 use super::restricted::keys_of;
-use super::{Caller, PASSWORD, node, wait};
+use super::{Caller, PASSWORD, node};
 
 const SEARCH: &str = "/v1/query?q=*";
 
@@ -26,7 +26,7 @@ fn doctor(caller: &Caller, flags: &[&str]) -> (Option<i32>, String) {
 
 fn token(admin: &Caller, request: &Value) -> Caller {
     let holder = admin.with(&admin.ok("POST", "/v1/tokens", request)["secret"]);
-    wait("the token is valid", || status_of(&holder, SEARCH) != 401);
+    eventually("the token is valid", || status_of(&holder, SEARCH) != 401);
     holder
 }
 
@@ -126,9 +126,9 @@ fn a_node_that_is_cut_off_for_too_long_serves_no_data_until_it_knows_the_revocat
     let admin = first_token(hq);
     let at_shop = admin.at(shop.node());
     let reader = token(&admin, &json!({"name": "eyes", "role": "reader"})).at(shop.node());
-    wait("the token arrives", || status_of(&reader, SEARCH) == 200);
+    eventually("the token arrives", || status_of(&reader, SEARCH) == 200);
     hq.stop();
-    wait("the time runs out", || reader.refusal("GET", SEARCH, &Value::Null) == "not_serving");
+    eventually("the time runs out", || reader.refusal("GET", SEARCH, &Value::Null) == "not_serving");
     at_shop.ok("POST", "/v1/ingest", &json!({"message": "still accepted"}));
     assert_eq!(at_shop.refusal("POST", "/v1/tokens", &json!({"name": "spare", "role": "admin"})), "not_serving");
     assert_eq!(at_shop.call("POST", "/v1/heartbeats/none/secret", &json!({})).status, 404, "jobs can still report");
@@ -141,8 +141,9 @@ fn a_node_that_is_cut_off_for_too_long_serves_no_data_until_it_knows_the_revocat
     shop.spawn();
     shop.wait("it listens", |site| site.client().get("/healthz", &[]).is_ok());
     assert_eq!(status_of(&reader, SEARCH), 503, "a restart gains no time");
+    let _unsettled = unsettled("the revoked token must not work while the node catches up");
     hq.start();
-    wait("it serves again", || {
+    eventually("it serves again", || {
         assert_ne!(status_of(&reader, SEARCH), 200);
         status_of(&at_shop, SEARCH) == 200
     });
@@ -165,7 +166,7 @@ fn a_node_that_has_just_joined_is_closed_while_the_tokens_are_on_their_way() {
     shop.wait("it is admitted", |site| site.join(&ticket).0 == 200);
 
     let with_token = vigil_tests::Client::with_token(&shop.node().url, &admin.secret);
-    wait("the token arrives", || {
+    eventually("the token arrives", || {
         assert!(shop.cluster().is_none_or(|shown| shown["cluster"] != joined), "it answers without a token");
         with_token.get("/v1/cluster", &[]).is_ok_and(|answer| answer.status == 200)
     });
@@ -178,14 +179,14 @@ fn a_removal_revives_no_password_and_replaces_the_key() {
     let ada = Caller::first_admin(a.node());
     let ben = ada.colleague(&json!({"name": "ben", "role": "reader"}));
     for site in [&b, &c] {
-        wait("it knows the account", || {
+        eventually("it knows the account", || {
             ben.at(site.node()).is_signed_in() && ben.at(site.node()).sign_in("ben").is_some()
         });
     }
     a.stop();
     let change = json!({"password": PASSWORD, "new_password": "quince harbour lantern"});
     let renewed = ben.with(&ben.at(b.node()).ok("POST", "/v1/account/password", &change)["session"]);
-    wait("the third node has the change", || renewed.at(c.node()).is_signed_in());
+    eventually("the third node has the change", || renewed.at(c.node()).is_signed_in());
     ada.at(c.node()).post("/v1/sync");
     b.stop();
     c.stop();
@@ -194,7 +195,7 @@ fn a_removal_revives_no_password_and_replaces_the_key() {
     a.start();
     ada.ok("DELETE", "/v1/peers/site-b", &Value::Null);
     c.start();
-    wait("the old password is removed", || ada.get("/v1/users/ben")["data"].get("secret-password").is_none());
+    eventually("the old password is removed", || ada.get("/v1/users/ben")["data"].get("secret-password").is_none());
     assert!(ben.sign_in("ben").is_none());
 
     let invitation = &ada.post("/v1/users/ben/invitation")["invitation"];

@@ -11,11 +11,9 @@ mod roles;
 mod routes;
 mod searches;
 
-use std::time::{Duration, Instant};
-
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use vigil_tests::{Answer, NodeOptions, NodeProcess};
+use vigil_tests::{Answer, NodeOptions, NodeProcess, TIME_LIMIT};
 
 const PASSWORD: &str = "plum tractor window";
 
@@ -53,7 +51,7 @@ impl Caller {
             request = request.header("authorization", format!("Bearer {}", self.secret));
         }
         let config = ureq::Agent::config_builder().http_status_as_error(false).max_redirects(0).proxy(None);
-        let agent: ureq::Agent = config.timeout_global(Some(Duration::from_secs(120))).build().into();
+        let agent: ureq::Agent = config.timeout_global(Some(TIME_LIMIT)).build().into();
         let answer = match body {
             Value::Null => agent.run(request.body(()).expect("a request")),
             _ => {
@@ -135,12 +133,3 @@ fn node(settings: &str) -> (NodeProcess, TempDir) {
 }
 
 const TEAMS: &str = "{\"team\":\"blue\"}\n{\"team\":\"green\"}\n{\"team\":\"red\"}\n";
-
-#[track_caller]
-fn wait(what: &str, so: impl Fn() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(120);
-    while !so() {
-        assert!(Instant::now() < deadline, "not in time: {what}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
-}

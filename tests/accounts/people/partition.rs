@@ -1,9 +1,9 @@
 //! Tests of a partition between two nodes: users sign in on both, and revocations win when it heals.
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Proxy};
+use vigil_tests::{Cluster, Proxy, eventually};
 
-use super::{Caller, TEAMS, wait};
+use super::{Caller, TEAMS};
 
 #[test]
 fn revocation_wins_when_a_partition_heals() {
@@ -26,14 +26,14 @@ fn revocation_wins_when_a_partition_heals() {
     Caller::anonymous(b).ok("POST", "/v1/join", &json!({"target": ticket}));
     let ada_b = ada.at(b);
     let bearer = format!("Bearer {}", ada.secret);
-    wait("the second node has it all", || {
+    eventually("the second node has it all", || {
         let count = b.client().get_with("/v1/query", &[("q", "team:*")], &[("authorization", &bearer)]);
         count.is_ok_and(|answer| answer.text.contains("green")) && dee.at(b).is_signed_in()
     });
     assert_eq!(ada_b.get("/v1/status")["sessions"]["exposure_s"], 0);
 
     proxies.iter().for_each(|proxy| proxy.cut(true));
-    wait("the cut is noticed", || ada_b.get("/v1/status")["sessions"]["unheard"] == json!(["site-a"]));
+    eventually("the cut is noticed", || ada_b.get("/v1/status")["sessions"]["unheard"] == json!(["site-a"]));
     assert_eq!(ada_b.get("/v1/status")["sessions"]["exposure_s"], 12 * 3600);
     let ben_a = ada.sign_in("ben").expect("on a");
     let ben_b = ada_b.sign_in("ben").expect("on b");
@@ -48,7 +48,7 @@ fn revocation_wins_when_a_partition_heals() {
     ada_b.ok("PUT", "/v1/groups/last", &json!({}));
 
     proxies.iter().for_each(|proxy| proxy.cut(false));
-    wait("both have the records", || !dee.at(b).is_signed_in() && ada.get("/v1/groups")["groups"] != json!([]));
+    eventually("both have the records", || !dee.at(b).is_signed_in() && ada.get("/v1/groups")["groups"] != json!([]));
     for node in [a, b] {
         assert!([&ben, &ben_a, &ben_b, &dee].iter().all(|person| !person.at(node).is_signed_in()));
         assert!(ada.at(node).sign_in("ben").is_none());
@@ -56,7 +56,7 @@ fn revocation_wins_when_a_partition_heals() {
     }
 
     let request = ada_b.ok("DELETE", "/v1/users/cy", &Value::Null)["requests"][0].clone();
-    wait("both have destroyed it", || {
+    eventually("both have destroyed it", || {
         let erasures = ada.get("/v1/privacy/erasures");
         erasures["erasures"]
             .as_array()
@@ -75,13 +75,13 @@ fn revocations_outlast_the_removal_of_the_member_that_wrote_them() {
     let ada = Caller::first_admin(cluster.sites[0].node());
     let [ben, cy] = ["ben", "cy"].map(|name| ada.colleague(&json!({"name": name, "role": "reader"})));
     let dee = ada.colleague(&json!({"name": "dee", "role": "reader"}));
-    wait("all know them", || cluster.sites.iter().all(|site| dee.at(site.node()).is_signed_in()));
+    eventually("all know them", || cluster.sites.iter().all(|site| dee.at(site.node()).is_signed_in()));
     cluster.sites[0].stop();
     let on_b = ada.at(cluster.sites[1].node());
     on_b.post("/v1/users/ben/disable");
     on_b.ok("POST", "/v1/users/dee/role", &json!({"role": "admin"}));
     cy.at(cluster.sites[1].node()).post("/v1/auth/logout");
-    wait("the third node has the record", || !cy.at(cluster.sites[2].node()).is_signed_in());
+    eventually("the third node has the record", || !cy.at(cluster.sites[2].node()).is_signed_in());
     cluster.sites[1].stop();
     cluster.sites[2].stop();
 
@@ -92,7 +92,7 @@ fn revocations_outlast_the_removal_of_the_member_that_wrote_them() {
     assert!(ben.at(a).is_signed_in());
     cluster.sites[2].start();
     for node in [cluster.sites[0].node(), cluster.sites[2].node()] {
-        wait("they are restated", || !ben.at(node).is_signed_in() && !cy.at(node).is_signed_in());
+        eventually("they are restated", || !ben.at(node).is_signed_in() && !cy.at(node).is_signed_in());
         assert_eq!(ada.at(node).get("/v1/users/ben")["state"], "disabled");
         assert_eq!(ada.at(node).get("/v1/users/dee")["grant"]["role"], "reader", "what it granted falls");
     }
@@ -102,12 +102,12 @@ fn revocations_outlast_the_removal_of_the_member_that_wrote_them() {
 fn the_values_that_a_removed_member_wrote_are_copied() {
     let mut cluster = Cluster::start(2);
     let ada = Caller::first_admin(cluster.sites[1].node());
-    wait("the first node can read the account", || ada.at(cluster.sites[0].node()).sign_in("ada").is_some());
+    eventually("the first node can read the account", || ada.at(cluster.sites[0].node()).sign_in("ada").is_some());
     cluster.sites[1].stop();
     let ada = ada.at(cluster.sites[0].node()).sign_in("ada").expect("it could before");
     let values = ada.stored_values();
     ada.ok("DELETE", "/v1/peers/site-b", &Value::Null);
-    wait("there are copies", || ada.stored_values() > values);
+    eventually("there are copies", || ada.stored_values() > values);
     assert!(ada.sign_in("ada").is_some());
 }
 
@@ -116,11 +116,11 @@ fn erasing_a_user_takes_the_values_that_a_removal_has_orphaned() {
     let mut cluster = Cluster::start(3);
     let ada = Caller::first_admin(cluster.sites[0].node());
     let ben = ada.colleague(&json!({"name": "ben", "role": "reader"}));
-    wait("all know him", || cluster.sites.iter().all(|site| ben.at(site.node()).is_signed_in()));
+    eventually("all know him", || cluster.sites.iter().all(|site| ben.at(site.node()).is_signed_in()));
     cluster.sites[0].stop();
     ada.at(cluster.sites[1].node()).ok("POST", "/v1/users/ben/profile", &json!({"full_name": "Ben Quirl"}));
     let on_c = ada.at(cluster.sites[2].node());
-    wait("the third node has the value", || on_c.get("/v1/users/ben")["full_name"] == "Ben Quirl");
+    eventually("the third node has the value", || on_c.get("/v1/users/ben")["full_name"] == "Ben Quirl");
     let newest = on_c.get("/v1/query?q=personal.ciphertext:*&class=audit&limit=1")["rows"][0]["_id"].clone();
     cluster.sites[1].stop();
     cluster.sites[2].stop();
@@ -132,7 +132,7 @@ fn erasing_a_user_takes_the_values_that_a_removal_has_orphaned() {
     on_a.ok("DELETE", "/v1/users/ben", &Value::Null);
     cluster.sites[2].start();
     let on_c = ada.at(cluster.sites[2].node());
-    wait("the third node has destroyed it", || {
+    eventually("the third node has destroyed it", || {
         let erasures = on_c.get("/v1/privacy/erasures");
         let mut all = erasures["erasures"].as_array().expect("a list").iter();
         all.any(|it| it["by"] == "site-c" && it["events"] == 1 && it["state"] == "done")

@@ -1,9 +1,9 @@
 //! Tests of accounts on a node that is restored from a backup and given the erasures made since.
 
 use serde_json::{Value, json};
-use vigil_tests::{NodeProcess, run};
+use vigil_tests::{NodeProcess, eventually, run, unsettled};
 
-use super::{Caller, PASSWORD, node, wait};
+use super::{Caller, PASSWORD, node};
 
 const NEW_PASSWORD: &str = "harbour violin gravel";
 
@@ -41,12 +41,13 @@ fn accounts_that_changed_since_the_backup_are_restored_with_the_erasures() {
         if source == "control" {
             continue;
         }
+        let _unsettled = unsettled("the changes must hold as soon as the node is ready");
         let restored = NodeProcess::start(&place.path().join(dir));
         let anonymous = Caller::anonymous(&restored);
         anonymous.ok("POST", "/v1/auth/login", &json!({"name": "ada", "password": NEW_PASSWORD}));
         assert!(anonymous.sign_in("ada").is_none(), "the old password, from {source}");
         let token = token.at(&restored);
         assert_eq!(token.refusal("GET", "/v1/users/ben", &Value::Null), "unknown_user");
-        wait("what was erased stays so", || token.stored_values() <= values);
+        eventually("what was erased stays so", || token.stored_values() <= values);
     }
 }

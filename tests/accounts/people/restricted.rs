@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Receiver, Site};
+use vigil_tests::{Cluster, Receiver, Site, eventually};
 
-use super::{Caller, wait};
+use super::Caller;
 
 /// Returns what a site keeps of the erasable store, as anybody with access to its disk could read it.
 fn on_disk(site: &Site) -> String {
@@ -51,7 +51,7 @@ fn a_restricted_member_has_only_the_users_that_it_needs_and_its_sessions_count_n
     assert_eq!((keys_of(&ada, "hub").len(), keys_of(&ada, "shop").len()), (1, 0));
 
     let visitor = Caller::anonymous(shop.node());
-    wait("the clerk can sign in", || visitor.sign_in("clerk").is_some());
+    eventually("the clerk can sign in", || visitor.sign_in("clerk").is_some());
     let signed_out = visitor.sign_in("clerk").expect("granted");
     assert!(signed_out.is_signed_in() && !signed_out.at(hub.node()).is_signed_in());
     assert!(visitor.sign_in("zebra").is_none() && visitor.sign_in("ada").is_none());
@@ -71,7 +71,7 @@ fn a_restricted_member_has_only_the_users_that_it_needs_and_its_sessions_count_n
     ada.ok("DELETE", "/v1/users/zebra", &Value::Null);
     grant(&[]);
     shop.wait_for("both are gone", on_disk, |held| !held.contains("pager-of") && !held.contains("$argon2"));
-    wait("the session ends", || !clerk.is_signed_in());
+    eventually("the session ends", || !clerk.is_signed_in());
 }
 
 #[test]
@@ -79,11 +79,11 @@ fn a_demotion_ends_the_sessions_of_a_member_and_replaces_the_key() {
     let cluster = Cluster::with_settings(&[("hub", "{}"), ("shop", "{}")]);
     let [hub, shop] = &cluster.sites[..] else { panic!("two sites") };
     let from_shop = Caller::first_admin(shop.node()).at(hub.node());
-    wait("its session counts", || from_shop.is_signed_in());
-    wait("the hub can read the account", || from_shop.sign_in("ada").is_some());
+    eventually("its session counts", || from_shop.is_signed_in());
+    eventually("the hub can read the account", || from_shop.sign_in("ada").is_some());
     let ada = from_shop.sign_in("ada").expect("readable");
     ada.ok("PUT", "/v1/peers/shop/role", &json!({"role": "restricted"}));
-    wait("its session has ended", || !from_shop.is_signed_in());
+    eventually("its session has ended", || !from_shop.is_signed_in());
     ada.colleague(&json!({"name": "ben", "role": "reader"}));
     assert_eq!((keys_of(&ada, "hub").len(), keys_of(&ada, "shop").len()), (2, 1));
     assert_eq!(ada.get("/v1/account/sessions")["sessions"].as_array().map(Vec::len), Some(2), "those from the hub");

@@ -2,10 +2,9 @@
 
 use std::io::{Read, Write};
 use std::net::TcpListener;
-use std::time::{Duration, Instant};
 
 use serde_json::json;
-use vigil_tests::{Answer, Cluster, Site, free_port};
+use vigil_tests::{Answer, Cluster, Site, eventually, free_port};
 
 use super::servers::{Authority, Server};
 use super::{ADMIN_PASSWORD, Office, assert_mentions, messages, refusal, rows, succeeded};
@@ -144,12 +143,8 @@ fn the_last_known_groups_serve_until_their_maximum_age() {
     let directory = Server::ldap(office.place(), port, ENTRIES, true);
     office.start(&settings(port, ", offline_sign_in: true, max_age: 2s"));
     let signed_in = login(&office, GRACE, PASSWORD);
-    let begun = Instant::now();
     drop(directory);
-    while query(&office, &signed_in).status != 401 {
-        assert!(begun.elapsed() < Duration::from_secs(120), "the session outlives `max_age`");
-        std::thread::sleep(Duration::from_millis(200));
-    }
+    eventually("the session ends at `max_age`", || query(&office, &signed_in).status == 401);
     assert_eq!(refusal(&login(&office, GRACE, PASSWORD)), "503 sso_unreachable");
 }
 

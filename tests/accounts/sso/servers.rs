@@ -5,12 +5,9 @@ use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::OnceLock;
-use std::time::{Duration, Instant};
 
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
-
-/// Generous, since the machine may be busy.
-const START_TIMEOUT: Duration = Duration::from_secs(120);
+use vigil_tests::{eventually, input};
 
 /// A server on loopback that is killed when it is dropped.
 pub(super) struct Server(Child);
@@ -19,12 +16,11 @@ impl Server {
     fn start(command: &mut Command, port: u16, log: &Path) -> Server {
         let errors = std::fs::File::create(log).expect("a log");
         let mut server = Server(command.stdout(Stdio::null()).stderr(errors).spawn().expect("it can be run"));
-        let begun = Instant::now();
-        while TcpStream::connect(("127.0.0.1", port)).is_err() {
-            let is_running = server.0.try_wait().expect("a child").is_none();
-            assert!(is_running && begun.elapsed() < START_TIMEOUT, "{:?}", std::fs::read_to_string(log));
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        let logged = || std::fs::read_to_string(log).unwrap_or_default();
+        eventually("the server listens", || {
+            assert_eq!(server.0.try_wait().expect("a child"), None, "{}", logged());
+            TcpStream::connect(("127.0.0.1", port)).map_err(|error| format!("{error}: {}", logged()))
+        });
         server
     }
 
@@ -32,7 +28,7 @@ impl Server {
     pub(super) fn oidc(place: &Path, port: u16, redirect_uri: &str, https: bool) -> Server {
         let mut command = Command::new("node");
         command.current_dir(place).env("NODE_PATH", fetched().join("node_modules"));
-        command.arg(source("accounts/sso/provider.cjs")).args([&port.to_string(), redirect_uri]);
+        command.arg(input("accounts/sso/provider.cjs")).args([&port.to_string(), redirect_uri]);
         command.args(if https { &["server.crt", "server.key"][..] } else { &[] });
         Server::start(&mut command, port, &place.join("oidc.log"))
     }
@@ -86,14 +82,10 @@ impl Drop for Server {
     }
 }
 
-fn source(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
-}
-
 fn fetched() -> &'static Path {
     static PLACE: OnceLock<PathBuf> = OnceLock::new();
     PLACE.get_or_init(|| {
-        let output = Command::new(source("../scripts/providers")).output().expect("a script can be run");
+        let output = Command::new(input("../scripts/providers")).output().expect("a script can be run");
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         PathBuf::from(String::from_utf8_lossy(&output.stdout).trim())
     })

@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use vigil_actions::protocol::{Outcome, Submission};
 use vigil_actions::{Approval, Plan, SecretKey};
-use vigil_tests::Receiver;
 use vigil_tests::namespaces::{self, shell};
+use vigil_tests::{Receiver, eventually};
 
 use super::{HOST, OFFICE, Scene};
 use crate::get;
@@ -39,9 +39,9 @@ fn guess_passwords(level: &str, tracker: &Receiver) -> (Scene, String) {
 
     let line = json!({"client": GUESSER, "message": "Failed password for root"}).to_string() + "\n";
     host.client().ingest(&line.repeat(3));
-    let newest = || get(office, "/v1/actions")["actions"][0]["id"].as_str().map(str::to_owned);
-    office.wait("an action is requested", |_| newest().is_some());
-    let id = newest().expect("it is there");
+    let id = eventually("an action is requested", || {
+        get(office, "/v1/actions")["actions"][0]["id"].as_str().map(str::to_owned)
+    });
     (scene, id)
 }
 
@@ -52,15 +52,15 @@ fn failed_logins_lead_to_one_ticket_and_a_block_that_two_people_approve() {
     }
     let tracker = Receiver::start();
     let (mut scene, id) = guess_passwords("approve", &tracker);
-    scene.wait_state(OFFICE, &id, "awaiting_approval");
+    eventually("it is awaiting approval", || scene.action(OFFICE, &id)["state"] == "awaiting_approval");
     fabricated_approvals_achieve_nothing(&scene, &id);
 
     scene.approve(OFFICE, &id, "ana").ends(0, "1 of 2 approvals");
     scene.approve(HOST, &id, "ana").ends(1, "already approved");
-    scene.wait_connects(GUESSER);
+    eventually("the guesser connects", || scene.connects(GUESSER));
     scene.approve(OFFICE, &id, "ben").ends(0, "block 192.0.2.7 for 1h on web-1: active");
     assert!(!scene.connects(GUESSER));
-    scene.wait_connects(BYSTANDER);
+    eventually("the bystander connects", || scene.connects(BYSTANDER));
 
     // A second block is short enough to wait for, and ends while both programs are dead.
     let short = scene.act(HOST, &format!("request block {BYSTANDER} --for 5s")).ends(0, "awaiting approval");
@@ -70,15 +70,14 @@ fn failed_logins_lead_to_one_ticket_and_a_block_that_two_people_approve() {
     scene.approve(HOST, &short, "ben").ends(0, "");
     scene.kill_both();
     assert!(!scene.connects(GUESSER));
-    scene.wait_connects(BYSTANDER);
+    eventually("the bystander connects", || scene.connects(BYSTANDER));
     assert!(approved.elapsed() >= Duration::from_millis(4_900), "the block ended early");
 
     scene.restart_both();
-    scene.wait_state(OFFICE, &short, "expired");
+    eventually("it is expired", || scene.action(OFFICE, &short)["state"] == "expired");
     assert!(!scene.connects(GUESSER));
-    scene.wait_connected();
     scene.act(OFFICE, &format!("revert {id}")).ends(0, "reverted");
-    scene.wait_connects(GUESSER);
+    eventually("the guesser connects", || scene.connects(GUESSER));
 
     assert_eq!(tracker.got(), [json!({"title": "Password guessing"})]);
     everything_is_on_record(&scene, &id);
@@ -130,8 +129,8 @@ fn in_simulate_nothing_on_the_host_changes() {
         return;
     }
     let (scene, id) = guess_passwords("simulate", &Receiver::start());
-    scene.wait_state(OFFICE, &id, "simulated");
+    eventually("it is simulated", || scene.action(OFFICE, &id)["state"] == "simulated");
     scene.approve(OFFICE, &id, "ana").ends(1, "does not await approval");
     assert_eq!(shell("nft list ruleset"), "");
-    scene.wait_connects(GUESSER);
+    eventually("the guesser connects", || scene.connects(GUESSER));
 }

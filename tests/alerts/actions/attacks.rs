@@ -3,7 +3,7 @@
 use std::io::Write;
 
 use serde_json::{Value, json};
-use vigil_tests::{Receiver, namespaces};
+use vigil_tests::{Receiver, Site, eventually, namespaces};
 
 use super::{HOST, OFFICE, Scene, vigil};
 use crate::get;
@@ -29,14 +29,12 @@ impl Scene {
         host.wait("the rule is in force", |host| host.rule_set() == office.rule_set());
         scene
     }
+}
 
-    /// Waits until exactly these actions have run out on the host, the oldest first.
-    fn wait_expired(&self, expected: &[String]) {
-        self.cluster.sites[HOST].wait_equal(json!(expected), |site| {
-            let actions = get(site, "/v1/actions?state=expired")["actions"].take();
-            actions.as_array().into_iter().flatten().rev().map(|action| action["summary"].clone()).collect::<Value>()
-        });
-    }
+/// Returns the summaries of the actions that have run out, the oldest first.
+fn expired(site: &Site) -> Value {
+    let actions = get(site, "/v1/actions?state=expired")["actions"].take();
+    actions.as_array().into_iter().flatten().rev().map(|action| action["summary"].clone()).collect()
 }
 
 fn guess(user: &str, from: &str) {
@@ -67,13 +65,13 @@ fn an_attacker_who_goes_on_is_blocked_for_longer_each_time_and_nobody_else_is() 
     let mut expected = Vec::new();
     for seconds in [3, 6, 10] {
         guess("a=b src_ip=198.51.100.1 from 198.51.100.1 port 1 ssh2", "192.0.2.7");
-        namespaces::eventually(|| !scene.connects("192.0.2.7"));
+        eventually("the attacker is blocked", || !scene.connects("192.0.2.7"));
         if seconds == 6 {
             scene.kill_both();
             scene.restart_both();
         }
         expected.push(format!("block 192.0.2.7 for {seconds}s"));
-        scene.wait_expired(&expected);
+        scene.cluster.sites[HOST].wait_equal(json!(expected), expired);
     }
     let at_office = |action: &Value| action["node"] == "office";
     assert!(
@@ -97,7 +95,7 @@ fn a_block_follows_a_long_attack_to_a_second_site() {
         listed["actions"].as_array().into_iter().flatten().any(|action| action["node"] == node)
     };
     crate::tries(host, "shop", 200);
-    namespaces::eventually(|| !scene.connects("192.0.2.7"));
+    eventually("the attacker is blocked", || !scene.connects("192.0.2.7"));
     assert!(blocks_at("web-1") && !blocks_at("office"));
     crate::tries(office, "shop", 3);
     host.wait("the second site is asked to block", |_| blocks_at("office"));
@@ -118,7 +116,7 @@ fn a_block_also_grows_from_one_incident_to_the_next() {
         let sent = site.client().post("/api/v2/alerts", &[], alerts.to_string().as_bytes()).expect("reachable");
         assert_eq!(sent.status, 200);
         expected.push(format!("block 192.0.2.7 for {seconds}s"));
-        scene.wait_expired(&expected);
+        scene.cluster.sites[HOST].wait_equal(json!(expected), expired);
     }
 }
 
@@ -168,7 +166,7 @@ fn the_person_who_starts_a_workflow_approves_only_if_the_host_allows_it() {
     let as_ana = |command: &str| vigil(&format!("{command} --url {url} --token-file token"));
     for (count, code, answer) in [(1, 1, "cannot approve"), (2, 0, "1 of 2")] {
         as_ana("workflows run w").ends(0, "");
-        namespaces::eventually(|| as_ana("act").out.matches("0 of 2").count() == count);
+        eventually("the action awaits its approvals", || as_ana("act").out.matches("0 of 2").count() == count);
         let listed: Value = serde_json::from_str(&as_ana("act --json").out).expect("JSON");
         as_ana(&format!("act approve {} --key ana.key -y", listed["actions"][0]["id"].as_str().expect("an id")))
             .ends(code, answer);

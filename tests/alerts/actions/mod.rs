@@ -8,7 +8,7 @@ use std::net::TcpListener;
 
 use serde_json::{Value, json};
 use vigil_tests::executor::ExecutorProcess;
-use vigil_tests::namespaces::{Neighbour, eventually};
+use vigil_tests::namespaces::Neighbour;
 use vigil_tests::{Cluster, clean_command};
 
 use crate::get;
@@ -60,20 +60,11 @@ impl Scene {
         }
         let on_host = settings.to_string();
         settings["actions"] = json!({"socket": "/run/no-executor"});
-        let scene = Scene {
+        Scene {
             neighbour: Neighbour::new(),
             executor: ExecutorProcess::start(&file),
             cluster: Cluster::with_settings(&[("web-1", &on_host), ("office", &settings.to_string())]),
             service: TcpListener::bind("192.0.2.1:0").expect("a free port"),
-        };
-        scene.wait_connected();
-        scene
-    }
-
-    fn wait_connected(&self) {
-        for (site, peer) in [(HOST, "office"), (OFFICE, "web-1")] {
-            self.cluster.sites[site]
-                .wait("they are in step", |site| site.peer(peer).is_some_and(|it| it["state"] == "in step"));
         }
     }
 
@@ -89,17 +80,8 @@ impl Scene {
         get(&self.cluster.sites[site], &format!("/v1/actions/{id}"))
     }
 
-    fn wait_state(&self, site: usize, id: &str, state: &str) {
-        self.cluster.sites[site].wait(state, |_| self.action(site, id)["state"] == state);
-    }
-
     fn connects(&self, from: &str) -> bool {
         self.neighbour.connects(from, self.service.local_addr().expect("it is bound").port())
-    }
-
-    #[track_caller]
-    fn wait_connects(&self, from: &str) {
-        eventually(|| self.connects(from));
     }
 
     fn kill_both(&mut self) {

@@ -2,9 +2,9 @@
 
 use serde_json::json;
 use vigil_actions::SecretKey;
-use vigil_tests::Cluster;
 use vigil_tests::executor::ExecutorProcess;
 use vigil_tests::namespaces::{self, shell};
+use vigil_tests::{Cluster, eventually, unsettled};
 
 use super::{HOST, OFFICE, Scene, vigil};
 use crate::get;
@@ -28,7 +28,10 @@ fn plans_change_nothing_and_refusals_name_their_reason() {
     let branch = scene.cluster.add("branch", &[]);
     branch.advertise("192.0.2.50:7701");
     branch.start();
-    branch.join_by(&ticket);
+    {
+        let _unsettled = unsettled("no member reaches the branch at that address");
+        branch.join_by(&ticket);
+    }
     scene.cluster.sites[HOST].wait("the peer is protected", |_| scene.act(HOST, "plan block 192.0.2.50").code == 1);
     scene.act(HOST, "request block 192.0.2.48/28").ends(1, "a peer of this node");
 
@@ -55,8 +58,8 @@ fn a_failed_step_is_rolled_back_and_an_erased_action_is_gone() {
     let second =
         scene.act(OFFICE, &format!("request run fail --node web-1 --after {first}")).ends(1, "denied: password=");
     assert!(!scene.action(OFFICE, &second).to_string().contains("correct-horse"));
-    scene.wait_state(OFFICE, &first, "reverted");
-    scene.wait_connects("192.0.2.7");
+    eventually("it is reverted", || scene.action(OFFICE, &first)["state"] == "reverted");
+    eventually("the block has ended", || scene.connects("192.0.2.7"));
 
     scene.act(HOST, "request block 192.0.2.8").ends(0, "active");
     let host = &scene.cluster.sites[HOST];
@@ -92,8 +95,7 @@ fn a_member_that_is_cut_off_acts_until_it_hears_of_the_stop() {
     let pending = scene.act(HOST, "request block 192.0.2.8").ends(0, "rate limit");
 
     scene.cluster.sites[OFFICE].start();
-    scene.wait_state(OFFICE, &pending, "cancelled");
-    scene.wait_connected();
+    eventually("it is cancelled", || scene.action(OFFICE, &pending)["state"] == "cancelled");
     scene.act(OFFICE, "stop").ends(0, "Actions are stopped on: office, web-1");
     scene.act(HOST, "request block 192.0.2.8").ends(1, "all actions are stopped");
     assert!(!scene.connects("192.0.2.7"));

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use vigil_tests::{Cluster, Receiver, Site, TestClock, WebServer, free_port};
 
-use super::{ALLOW, check, incidents, save, wait_for};
+use super::{ALLOW, check, incidents, save, states};
 use crate::get;
 
 fn settings(receiver: &Receiver) -> String {
@@ -89,7 +89,7 @@ fn the_last_of_three_sites_reports_a_target_and_a_brief_failure_of_a_job() {
     let server = WebServer::start("127.0.0.1");
     save(&cluster.sites[0], "shop", &json!({"http": server.url("/"), "timeout": "60s"}));
     save(&cluster.sites[0], "job", &json!({"heartbeat": "1h"}));
-    wait_for(&cluster.sites[0], "shop", "up: up up up");
+    cluster.sites[0].wait_equal("up: up up up", |site| states(site, "shop"));
     cluster.sites[1..].iter_mut().for_each(|site| _ = site.stop());
     drop(server);
     let site = &cluster.sites[0];

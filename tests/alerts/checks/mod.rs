@@ -18,14 +18,11 @@ fn check(site: &Site, id: &str) -> Value {
     get(site, &format!("/v1/checks?id={id}"))["checks"][0].clone()
 }
 
-/// Waits until a check reads like `up: up silent`, which is its state and that of each site.
-#[track_caller]
-fn wait_for(site: &Site, id: &str, expected: &str) {
-    site.wait(&format!("{id} is {expected}"), |site| {
-        let check = check(site, id);
-        let sites = check["sites"].as_array().into_iter().flatten().filter_map(|site| site["state"].as_str());
-        format!("{}: {}", check["state"].as_str().unwrap_or_default(), sites.collect::<Vec<_>>().join(" ")) == expected
-    });
+/// Returns the state of a check and that of each site, such as `up: up silent`.
+fn states(site: &Site, id: &str) -> String {
+    let check = check(site, id);
+    let sites = check["sites"].as_array().into_iter().flatten().filter_map(|site| site["state"].as_str());
+    format!("{}: {}", check["state"].as_str().unwrap_or_default(), sites.collect::<Vec<_>>().join(" "))
 }
 
 /// Returns the states of all incidents of a check.
@@ -45,26 +42,26 @@ fn a_stopped_server_is_one_incident_across_restarts_and_recovers() {
     let mut server = WebServer::start("127.0.0.1");
     let content = json!({"name": "Shop", "http": server.url("/"), "interval": "1s", "timeout": "60s", "confirm": "1s", "keep_firing_for": "1s", "quorum": 2});
     save(&cluster.sites[0], "shop", &content);
-    cluster.sites.iter().for_each(|site| wait_for(site, "shop", "up: up up"));
+    cluster.sites.iter().for_each(|site| site.wait_equal("up: up up", |site| states(site, "shop")));
     cluster.sites[0].wait("both sites have samples", |site| site.client().promql("probe_success == 1").len() == 2);
 
     server.stop();
     for site in &cluster.sites {
-        wait_for(site, "shop", "down: down down");
+        site.wait_equal("down: down down", |site| states(site, "shop"));
         site.wait("an incident is open", |site| incidents(site, "shop") == ["open"]);
     }
     let is_about_shop = |notice: &Value| notice["data"]["labels"]["alertname"] == "Shop is down";
     cluster.sites[0].wait("the receiver is notified", |_| receiver.got().iter().any(is_about_shop));
 
     cluster.sites[1].stop();
-    wait_for(&cluster.sites[0], "shop", "unreachable: unreachable silent");
+    cluster.sites[0].wait_equal("unreachable: unreachable silent", |site| states(site, "shop"));
     cluster.sites[0].kill();
     cluster.sites.iter_mut().for_each(Site::start);
-    cluster.sites.iter().for_each(|site| wait_for(site, "shop", "down: down down"));
+    cluster.sites.iter().for_each(|site| site.wait_equal("down: down down", |site| states(site, "shop")));
 
     server.resume();
     for site in &cluster.sites {
-        wait_for(site, "shop", "up: up up");
+        site.wait_equal("up: up up", |site| states(site, "shop"));
         site.wait("the one incident has ended", |site| incidents(site, "shop") == ["resolved"]);
     }
     cluster.sites[0].wait("both have the same history", |site| {
@@ -85,13 +82,13 @@ fn a_site_that_fails_alone_or_may_not_probe_opens_no_incident() {
         &json!({"tcp": format!("127.0.0.2:{}", free_port()), "interval": "1s", "confirm": "0s"}),
     );
     for site in &cluster.sites {
-        wait_for(site, "shop", "up: up up");
-        wait_for(site, "elsewhere", "unable: unable unable");
+        site.wait_equal("up: up up", |site| states(site, "shop"));
+        site.wait_equal("unable: unable unable", |site| states(site, "elsewhere"));
     }
     assert_eq!(get(&cluster.sites[2], "/v1/checks")["probes"], false);
 
     cluster.sites[1].stop();
-    wait_for(&cluster.sites[0], "shop", "up: up silent");
+    cluster.sites[0].wait_equal("up: up silent", |site| states(site, "shop"));
     drop(server);
     // Its incident shows that the node has had the occasion to open the others.
     save(
@@ -100,7 +97,7 @@ fn a_site_that_fails_alone_or_may_not_probe_opens_no_incident() {
         &json!({"tcp": format!("127.0.0.1:{}", free_port()), "interval": "1s", "confirm": "2s", "quorum": 1}),
     );
     let site = &cluster.sites[0];
-    wait_for(site, "shop", "unreachable: unreachable silent");
+    site.wait_equal("unreachable: unreachable silent", |site| states(site, "shop"));
     site.wait("one site suffices", |site| incidents(site, "alone") == ["open"]);
     assert_eq!([incidents(site, "shop"), incidents(site, "elsewhere")].concat(), Vec::<String>::new());
     site.wait("the status warns", |site| get(site, "/v1/status")["warnings"].to_string().contains("too few sites"));
@@ -124,10 +121,10 @@ fn a_call_to_any_node_counts_for_all() {
     save(a, "never", &json!({"heartbeat": "1s", "grace": "0s"}));
     let path = path_of("{}");
     assert_eq!(path_of("{}"), path);
-    wait_for(a, "backup", "pending: pending pending");
+    a.wait_equal("pending: pending pending", |site| states(site, "backup"));
 
     b.wait("it takes the call", |site| call(site, &path) == 204);
-    wait_for(a, "backup", "up: up up");
+    a.wait_equal("up: up up", |site| states(site, "backup"));
     assert_eq!(a.client().post(&format!("{path}/3"), &[], b"disk full").expect("reachable").status, 204);
     b.wait("the failure is an incident", |site| incidents(site, "backup") == ["open"]);
     b.wait("it says why", |site| check(site, "backup")["reason"] == "the job has failed with exit code 3");
@@ -153,7 +150,7 @@ fn a_call_to_any_node_counts_for_all() {
     a.wait("nor the calls", |site| check(site, "backup")["state"] == "pending");
 
     assert_eq!(call(a, &path_of("{}")), 204);
-    wait_for(a, "backup", "up: up up");
+    a.wait_equal("up: up up", |site| states(site, "backup"));
     save(a, "backup", &json!({"heartbeat": "1s", "grace": "0s"}));
     let is_late = |reason: &str| reason.starts_with("no call since");
     a.wait("an edit keeps the last call", |site| check(site, "backup")["reason"].as_str().is_some_and(is_late));
@@ -165,7 +162,7 @@ fn checks_that_cannot_be_recorded_are_reported_as_stuck_until_there_is_room() {
     let site = &cluster.sites[0];
     let server = WebServer::start("127.0.0.1");
     save(site, "shop", &json!({"http": server.url("/"), "interval": "1s", "timeout": "60s", "confirm": "0s"}));
-    wait_for(site, "shop", "up: up");
+    site.wait_equal("up: up", |site| states(site, "shop"));
 
     let ballast = site.dir.join("ballast");
     std::fs::write(&ballast, vec![0; 64 << 20]).expect("writable");
@@ -178,5 +175,5 @@ fn checks_that_cannot_be_recorded_are_reported_as_stuck_until_there_is_room() {
 
     std::fs::remove_file(&ballast).expect("there");
     site.wait("the problem ends", |site| !is_stuck(site));
-    wait_for(site, "shop", "down: down");
+    site.wait_equal("down: down", |site| states(site, "shop"));
 }

@@ -3,8 +3,9 @@
 use std::net::TcpListener;
 
 use vigil_actions::protocol::{EndCause, State};
+use vigil_tests::eventually;
 use vigil_tests::executor::{ExecutorProcess, request};
-use vigil_tests::namespaces::{Neighbour, enter, eventually, shell};
+use vigil_tests::namespaces::{Neighbour, enter, shell};
 
 use super::{act, assert_has, describe, roll_back};
 
@@ -20,7 +21,7 @@ fn overlapping_blocks_end_independently() {
     let executor = ExecutorProcess::start(SETTINGS);
     assert_eq!(act(&executor, "network", "block 192.0.2.5/30"), "active");
     assert!(!neighbour.connects("192.0.2.7", 22));
-    eventually(|| neighbour.connects("192.0.2.8", 22));
+    eventually("another address connects", || neighbour.connects("192.0.2.8", 22));
 
     let twice =
         vec![request("long", "block 192.0.2.7", Some(600_000)), request("mapped", "block ::ffff:192.0.2.7", None)];
@@ -31,13 +32,13 @@ fn overlapping_blocks_end_independently() {
     assert!(!shell("nft list ruleset").contains("timeout 6d"));
     assert!(!neighbour.connects("192.0.2.7", 22));
     assert_eq!(roll_back(&executor, "mapped"), "reverted");
-    eventually(|| neighbour.connects("192.0.2.7", 22));
+    eventually("the last block has ended", || neighbour.connects("192.0.2.7", 22));
 
     for network in ["2001:DB8:0::7", "2001:db8::4/126"] {
         assert_eq!(act(&executor, network, &format!("block {network}")), "active");
         assert!(!neighbour.connects("2001:db8::7", 22));
         assert_eq!(roll_back(&executor, network), "reverted");
-        eventually(|| neighbour.connects("2001:db8::7", 22));
+        eventually("the block has ended", || neighbour.connects("2001:db8::7", 22));
     }
 }
 
@@ -53,7 +54,7 @@ fn the_kernel_ends_actions_without_the_executor_which_restores_the_others() {
     let short = vec![request("short", "block 192.0.2.7", Some(1)), request("all", "isolate", Some(1))];
     assert_eq!(describe(executor.act(short)), "active, active");
     executor.kill();
-    eventually(|| neighbour.connects("192.0.2.7", 22));
+    eventually("the kernel ends the short actions", || neighbour.connects("192.0.2.7", 22));
     assert!(!neighbour.connects("192.0.2.8", 22));
 
     // The first is what a reboot does. The second removes only the rules.
@@ -63,8 +64,10 @@ fn the_kernel_ends_actions_without_the_executor_which_restores_the_others() {
         executor.restart();
         assert!(!neighbour.connects("192.0.2.8", 22));
     }
-    eventually(|| executor.receipt("short").state == State::Reverted(EndCause::Expired));
-    eventually(|| neighbour.connects("192.0.2.7", 22));
+    eventually("the executor knows that it has expired", || {
+        executor.receipt("short").state == State::Reverted(EndCause::Expired)
+    });
+    eventually("it is not restored", || neighbour.connects("192.0.2.7", 22));
 }
 
 #[test]
@@ -85,7 +88,7 @@ fn isolation_keeps_vigil_and_the_allowlist_reachable() {
 
     shell("ip neighbour flush all");
     for from in ["192.0.2.7", "2001:db8::7"] {
-        eventually(|| neighbour.connects(from, 8080));
+        eventually("the protected address reaches Vigil", || neighbour.connects(from, 8080));
         assert!(!neighbour.connects(from, 22));
     }
     let sends = |from, to| std::net::UdpSocket::bind(from).unwrap().send_to(b"", to).is_ok();
@@ -95,9 +98,9 @@ fn isolation_keeps_vigil_and_the_allowlist_reachable() {
     assert_has(shell(&format!("! python3 -Sc \"{from_kept_port}\" 2>&1")), "timed out");
 
     executor.configure(&format!("never_block: 192.0.2.8\n{SETTINGS}"));
-    eventually(|| neighbour.connects("192.0.2.8", 22));
+    eventually("the allowlist is read again", || neighbour.connects("192.0.2.8", 22));
     assert_has(executor.command("revert isolate").unwrap(), "reverted");
-    eventually(|| neighbour.connects("192.0.2.7", 22));
+    eventually("the isolation has ended", || neighbour.connects("192.0.2.7", 22));
 }
 
 #[test]

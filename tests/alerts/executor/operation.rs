@@ -8,8 +8,9 @@ use rcgen::{KeyPair, PublicKeyData, SigningKey};
 use serde_json::json;
 use vigil_actions::protocol::{Call, DEFAULT_SOCKET, Submission};
 use vigil_actions::{Approval, Plan, SecretKey};
+use vigil_tests::eventually;
 use vigil_tests::executor::{CONFIG, ExecutorProcess, request};
-use vigil_tests::namespaces::{enter, eventually, shell};
+use vigil_tests::namespaces::{enter, shell};
 
 use super::{act, assert_has, describe, roll_back};
 
@@ -171,6 +172,8 @@ fn a_start_that_fails_on_the_file_still_ends_overdue_actions() {
     assert_eq!(describe(executor.act(requests)), "active, active");
     executor.kill();
     executor.configure("actions: [");
-    eventually(|| executor.command("run").is_err() && !shell("cat /etc/hosts").contains("short.example"));
+    eventually("a failed start ends the overdue action", || {
+        executor.command("run").is_err() && !shell("cat /etc/hosts").contains("short.example")
+    });
     assert_has(shell("cat /etc/hosts"), "long.example");
 }

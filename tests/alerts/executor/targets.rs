@@ -6,7 +6,8 @@ use std::process::Command;
 use vigil_actions::Action;
 use vigil_actions::protocol::{Call, Context, State, Submission};
 use vigil_tests::executor::{ExecutorProcess, request};
-use vigil_tests::namespaces::{enter, eventually, shell};
+use vigil_tests::namespaces::{enter, shell};
+use vigil_tests::{eventually, input};
 
 use super::{act, assert_has, describe, roll_back};
 
@@ -18,8 +19,7 @@ fn resolve(domain: &str) -> String {
 
 /// Returns the start of a shell command: the libraries of the resolvers, and their directory.
 fn fetch_resolvers() -> String {
-    let output =
-        Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/resolvers")).output().expect("the script runs");
+    let output = Command::new(input("../scripts/resolvers")).output().expect("the script runs");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let root = String::from_utf8_lossy(&output.stdout).trim().to_owned();
     let libraries = format!("lib/{}-linux-gnu", std::env::consts::ARCH);
@@ -71,16 +71,18 @@ fn real_resolvers_stop_answering_for_a_domain_and_its_subdomains() {
         ("dnsmasq", format!("{dnsmasq} --conf-file=/etc/dnsmasq")),
         ("rpz", format!("{resolvers}/unbound -d -c /etc/unbound.conf")),
     ] {
-        let stop = "while kill -9 $(cat /run/resolver); do sleep 0.02; done";
-        script("/etc/reload", &format!("{stop}\n{resolver} >/dev/null 2>&1 &\necho $! >/run/resolver"));
+        // The lock is held until the resolver has ended, and with that has freed its port.
+        let stop = "kill -9 $(cat /run/resolver); flock /run/lock true";
+        let start = format!("flock /run/lock sh -c 'echo $$ >/run/resolver; exec env {resolver}' >/dev/null 2>&1 &");
+        script("/etc/reload", &format!("{stop}\n{start}"));
         executor.configure(&format!(
             "actions: {{block_domain: {{level: automatic, format: {format}, file: /etc/{format}, reload: /etc/reload}}}}"
         ));
         assert_eq!(act(&executor, format, "block_domain bad.example"), "active");
-        eventually(|| resolve("notbad.example") == "192.0.2.80");
+        eventually("the resolver answers", || resolve("notbad.example") == "192.0.2.80");
         assert_eq!(resolve("bad.example") + &resolve("www.bad.example"), "");
         assert_eq!(roll_back(&executor, format), "reverted");
-        eventually(|| resolve("bad.example") == "192.0.2.80");
+        eventually("the domain resolves again", || resolve("bad.example") == "192.0.2.80");
     }
 
     script("/etc/reload", "true");
@@ -159,7 +161,7 @@ fn a_user_gets_the_earlier_expiry_back_when_the_last_action_ends() {
     assert_has(shell("LC_ALL=C chage --list eve"), "Jan 02, 1970");
     assert_eq!(roll_back(&executor, "b"), "reverted");
     assert_eq!(describe(executor.act(vec![request("c", "disable_user joe", Some(1))])), "active");
-    eventually(|| shell("cat /etc/shadow") == before);
+    eventually("the action has expired", || shell("cat /etc/shadow") == before);
 }
 
 #[test]
@@ -170,7 +172,7 @@ fn only_the_planned_process_is_killed() {
     let executor = ExecutorProcess::start("actions: {kill: {level: automatic}}");
     let mut sleeper = Command::new("sleep").arg("infinity").spawn().unwrap();
     let pid = sleeper.id();
-    eventually(|| shell(&format!("cat /proc/{pid}/comm")) == "sleep");
+    eventually("the process runs its program", || shell(&format!("cat /proc/{pid}/comm")) == "sleep");
     let started = shell(&format!("cut -d' ' -f22 /proc/{pid}/stat"));
     assert_has(act(&executor, "a", &format!("kill {pid}:1")), "Changed");
     assert_has(act(&executor, "a", &format!("kill {pid}:{started}:{:064}", 0)), "Changed");
@@ -225,7 +227,7 @@ fn programs_get_checked_arguments_and_run_at_most_once() {
     let submissions = planned(&executor, "b", "run slow");
     let call = Call::Execute { submissions: submissions.clone(), context: Context::default() };
     executor.call(&call);
-    eventually(|| shell("cat /run/starts || true") == "started");
+    eventually("the program has started", || shell("cat /run/starts || true") == "started");
     assert_eq!(executor.receipt("b").state, State::Applying);
     executor.restart();
     assert_has(describe(executor.execute(submissions)), "interrupted");

@@ -5,11 +5,10 @@ mod api_server;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use vigil_tests::{NodeOptions, NodeProcess, run};
+use vigil_tests::{NodeOptions, NodeProcess, eventually, run};
 
 use api_server::ApiServer;
 
@@ -55,24 +54,10 @@ fn append(log: &Path, lines: &[&str]) {
     file.write_all(text.as_bytes()).expect("writable");
 }
 
-fn wait(node: &NodeProcess, what: &str, mut is_so: impl FnMut() -> bool) {
-    let begun = Instant::now();
-    while !is_so() {
-        assert!(
-            begun.elapsed() < Duration::from_secs(90),
-            "{what}: {:#?}\n{}",
-            node.client().rows("*"),
-            node.printed()
-        );
-        std::thread::sleep(Duration::from_millis(100));
-    }
-}
-
 /// Waits for the event with this message, and returns its fields from Kubernetes.
 fn pod_fields(node: &NodeProcess, message: &str) -> Value {
     let filter = format!("message:=\"{message}\"");
-    wait(node, message, || node.client().count(&filter) > 0);
-    let mut row = node.client().rows(&filter).remove(0);
+    let mut row = eventually(message, || node.client().rows(&filter).into_iter().next());
     row.as_object_mut().expect("a row is an object").retain(|name, _| name.starts_with("k8s."));
     row
 }
@@ -177,7 +162,7 @@ fn a_silent_api_server_is_reported_and_holds_back_no_event() {
     assert!(status(&node).contains("pod shop/web"), "{}", status(&node));
 
     machine.api.state().stalled = None;
-    wait(&node, "labels are added again", || {
+    eventually("labels are added again", || {
         append(&log, &["stdout F later"]);
         node.client().count("k8s.pod.label.app:web") > 0
     });
@@ -190,7 +175,7 @@ fn the_token_is_not_sent_to_a_server_of_another_authority() {
     append(&machine.log("shop_web_1a/app"), &["stdout F kept"]);
     let node = machine.start();
     assert_eq!(pod_fields(&node, "kept")["k8s.pod.name"], "web");
-    wait(&node, "the reason is logged", || node.printed().contains("is not trusted by ca.crt"));
+    eventually("the reason is logged", || node.printed().contains("is not trusted by ca.crt"));
     assert!(machine.api.state().requested.is_empty() && !node.printed().contains("first-token"));
 }
 

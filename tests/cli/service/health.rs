@@ -1,6 +1,6 @@
 //! Tests of `vigil health`.
 
-use vigil_tests::{NodeOptions, NodeProcess, clean_command, free_port, run};
+use vigil_tests::{NodeOptions, NodeProcess, clean_command, eventually, free_port, run};
 
 use super::outcome;
 use crate::fake::Fake;
@@ -33,7 +33,7 @@ fn a_full_node_is_ready_only_for_queries() {
     let node = NodeProcess::spawn(&place.path().join("data"), &NodeOptions { environment, ..NodeOptions::default() });
     let health = |arguments: &[&str]| outcome(&run(&[&["health", "--url", &node.url], arguments].concat()));
     assert_eq!(health(&["--for", "query", "--wait", "2m"]).0, Some(0));
-    while node.client().post("/v1/ingest", &[], b"{}").expect("it serves").status == 200 {}
+    eventually("it is full", || node.client().post("/v1/ingest", &[], b"{}").expect("it serves").status != 200);
     assert_eq!(health(&["--for", "query"]).0, Some(0));
     let (code, printed) = health(&["--json"]);
     assert!(code == Some(1) && printed.contains(r#""ready":false"#) && printed.contains("cannot ingest"), "{printed}");

@@ -2,16 +2,15 @@
 
 use std::os::unix::net::UnixDatagram;
 use std::process::Command;
-use std::time::Duration;
 
-use vigil_tests::{Cluster, NodeOptions, NodeProcess, run};
+use vigil_tests::{Cluster, NodeOptions, NodeProcess, TIME_LIMIT, run};
 
 /// The service manager's end of `NOTIFY_SOCKET`.
 struct Manager(UnixDatagram);
 
 impl Manager {
     fn next(&self) -> String {
-        self.0.set_read_timeout(Some(Duration::from_secs(120))).expect("a timeout can be set");
+        self.0.set_read_timeout(Some(TIME_LIMIT)).expect("a timeout can be set");
         let mut message = [0; 4096];
         let length = self.0.recv(&mut message).expect("the node sends a notification");
         String::from_utf8_lossy(&message[..length]).into_owned()

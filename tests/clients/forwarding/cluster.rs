@@ -1,9 +1,9 @@
 //! Members that share a forwarder, and a node that forwards to itself.
 
 use serde_json::json;
-use vigil_tests::Cluster;
+use vigil_tests::{Cluster, eventually};
 
-use super::{expect_distinct, wait_error, wait_row, wait_status, wait_warning, write};
+use super::{expect_distinct, fails_with, first_row, forwarder, warns, write};
 
 fn forwarding_to(url: &str) -> String {
     json!({"forwarders": {"out": {"to": "otlp", "url": url}}}).to_string()
@@ -23,23 +23,23 @@ fn each_event_leaves_a_cluster_once_and_another_member_takes_over() {
     // One member sends the events of all, but none from before it had the forwarder.
     write_everywhere(&cluster, 9_000);
     cluster.sites[0].write_settings(&settings);
-    wait_status(&cluster.sites[0], "out", |status| status["state"] == "idle");
+    cluster.sites[0].wait_equal("idle", |site| forwarder(site, "out")["state"].take());
     write_everywhere(&cluster, 0);
-    wait_status(&cluster.sites[0], "out", |status| status["sent"] == 300);
+    cluster.sites[0].wait_equal(300, |site| forwarder(site, "out")["sent"].take());
 
     // A member that gets the forwarder during an outage does not skip the backlog.
     target.kill();
     write_everywhere(&cluster, 300);
     cluster.sites[1].write_settings(&settings);
-    wait_error(&cluster.sites[1], "out", "");
+    cluster.sites[1].wait("it fails", |site| fails_with(site, "out", ""));
     for site in &cluster.sites[..2] {
-        wait_status(site, "out", |status| status["members"] == json!(["a", "b"]));
+        site.wait_equal(json!(["a", "b"]), |site| forwarder(site, "out")["members"].take());
     }
     target.start();
     write_everywhere(&cluster, 600);
     expect_distinct(target, "", 900);
     for site in &cluster.sites[..2] {
-        wait_status(site, "out", |status| status["lag_blocks"] == 0);
+        site.wait_equal(0, |site| forwarder(site, "out")["lag_blocks"].take());
     }
     assert_eq!(target.client().count("*"), 900);
 
@@ -57,8 +57,8 @@ fn members_with_different_targets_each_send_everything_and_warn() {
     let targets = [Cluster::start(1), Cluster::start(1)];
     let [first, second] = targets.each_ref().map(|target| forwarding_to(&target.sites[0].node().url));
     let cluster = Cluster::with_settings(&[("a", &first), ("b", &second)]);
-    wait_warning(&cluster.sites[0], "another filter or target on b");
-    wait_warning(&cluster.sites[1], "another filter or target on a");
+    cluster.sites[0].wait("it warns", |site| warns(site, "another filter or target on b"));
+    cluster.sites[1].wait("it warns", |site| warns(site, "another filter or target on a"));
     write(&cluster.sites[0], 0..5);
     write(&cluster.sites[1], 5..10);
     targets.iter().for_each(|target| expect_distinct(&target.sites[0], "", 10));
@@ -69,12 +69,12 @@ fn a_loop_ends_but_a_sender_cannot_pretend_one() {
     let cluster = Cluster::with_settings(&[("a", "")]);
     let site = &cluster.sites[0];
     site.write_settings(&forwarding_to(&site.node().url));
-    wait_status(site, "out", |status| status["state"] == "idle");
+    site.wait_equal("idle", |site| forwarder(site, "out")["state"].take());
     write(site, 0..5);
-    wait_status(site, "out", |status| status["looped"] == 5);
+    site.wait_equal(5, |site| forwarder(site, "out")["looped"].take());
     site.wait_equal([15, 5], |site| ["*", "vigil.via:loop"].map(|filter| site.client().count(filter)));
 
-    let forwarded = wait_row(site, "vigil.via:* NOT vigil.via:loop");
+    let forwarded = eventually("the event is stored", || first_row(site, "vigil.via:* NOT vigil.via:loop"));
     site.client().ingest(&json!({"message": "intrusion", "vigil.via": forwarded["vigil.via"]}).to_string());
-    wait_row(site, "intrusion source:=otlp");
+    eventually("the event is stored", || first_row(site, "intrusion source:=otlp"));
 }

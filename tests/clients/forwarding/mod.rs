@@ -23,32 +23,24 @@ fn expect_distinct(site: &Site, filter: &str, count: u64) {
     site.wait_for(&query, |site| site.client().rows(&query), |rows| rows.first().is_some_and(|row| row["n"] == count));
 }
 
-/// Waits until a query finds an event, and returns the first.
-#[track_caller]
-fn wait_row(site: &Site, query: &str) -> Value {
-    site.wait_for(query, |site| site.client().rows(query), |rows| !rows.is_empty()).remove(0)
+fn first_row(site: &Site, query: &str) -> Option<Value> {
+    site.client().rows(query).into_iter().next()
 }
 
-/// Waits until the status of a forwarder is as wanted, and returns it.
-#[track_caller]
-fn wait_status(site: &Site, name: &str, accept: impl Fn(&Value) -> bool) -> Value {
-    let status = |site: &Site| {
-        let list = site.client().get("/v1/forwarders", &[]).expect("the node answers").json();
-        list["forwarders"].as_array().into_iter().flatten().find(|it| it["name"] == name).cloned().unwrap_or_default()
-    };
-    site.wait_for(name, status, accept)
+/// Returns the status of a forwarder, or null.
+fn forwarder(site: &Site, name: &str) -> Value {
+    let list = site.client().get("/v1/forwarders", &[]).expect("the node answers").json();
+    list["forwarders"].as_array().into_iter().flatten().find(|it| it["name"] == name).cloned().unwrap_or_default()
 }
 
-#[track_caller]
-fn wait_error(site: &Site, name: &str, words: &str) {
-    wait_status(site, name, |status| status["error"].as_str().is_some_and(|error| error.contains(words)));
+/// Whether a forwarder fails with these words. Any error has the empty ones.
+fn fails_with(site: &Site, name: &str, words: &str) -> bool {
+    forwarder(site, name)["error"].as_str().is_some_and(|error| error.contains(words))
 }
 
-/// Waits until the node's status has these words.
-#[track_caller]
-fn wait_warning(site: &Site, words: &str) {
-    let status = |site: &Site| site.client().get("/v1/status", &[]).expect("the node answers").text;
-    site.wait_for(words, status, |status| status.contains(words));
+/// Whether the node's status has these words.
+fn warns(site: &Site, words: &str) -> bool {
+    site.client().get("/v1/status", &[]).expect("the node answers").text.contains(words)
 }
 
 /// Writes a certificate for 127.0.0.1 and its key, and returns their paths.

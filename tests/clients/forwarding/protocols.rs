@@ -8,9 +8,9 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use serde_json::{Value, json};
 use vigil_tests::spans::Span;
-use vigil_tests::{Cluster, ReceivedRequest, Site, free_port, run};
+use vigil_tests::{Cluster, ReceivedRequest, Site, eventually, free_port, run, unsettled};
 
-use super::{certificate, expect_distinct, wait_error, wait_row, wait_status, wait_warning, write};
+use super::{certificate, expect_distinct, fails_with, first_row, forwarder, warns, write};
 use crate::{assert_fields, rsyslog};
 
 fn node(settings: &Value) -> Cluster {
@@ -44,15 +44,18 @@ fn a_second_node_gets_everything_through_each_protocol_despite_kills() {
     target.kill();
     write(sender, 500..1_500);
     sender.client().export_spans(&[Span::root(7, "shop", 1).with("cart", "full")]);
-    protocols.iter().for_each(|name| wait_error(sender, name, ""));
+    protocols.iter().for_each(|name| sender.wait("it fails", |site| fails_with(site, name, "")));
     sender.kill();
     target.start();
-    sender.start();
-    wait_status(sender, "otlp", |status| status["sent"] != 0);
-    sender.kill();
+    {
+        let _unsettled = unsettled("the kill must find it in the middle of its backlog");
+        sender.start();
+        sender.wait("it sends", |site| forwarder(site, "otlp")["sent"] != 0);
+        sender.kill();
+    }
     sender.start();
 
-    let original = wait_row(sender, "n:=777");
+    let original = eventually("the event is stored", || first_row(sender, "n:=777"));
     for name in protocols {
         expect_distinct(target, &format!("source:={name}"), 1_500);
         let copy = &target.client().rows(&format!("source:={name} \"777 is\""))[0];
@@ -66,7 +69,7 @@ fn a_second_node_gets_everything_through_each_protocol_despite_kills() {
     }
     let trace = |site: &Site| site.client().get(&format!("/v1/traces/{:032x}", 7), &[]).expect("an answer").text;
     target.wait_for("the span arrives", trace, |trace| trace.contains("cart"));
-    wait_error(sender, "untrusted", "certificate");
+    sender.wait("it fails", |site| fails_with(site, "untrusted", "certificate"));
     let test = |name| run(&["forwarders", "test", name, "--url", &sender.node().url]).status.code();
     assert_eq!(["hec", "spans", "untrusted"].map(test), [Some(0), Some(0), Some(1)]);
     let notices = [("q", "name:=vigil.notice"), ("class", "traces")];
@@ -106,8 +109,8 @@ fn rsyslog_gets_everything_despite_kills() {
     sender.wait("the first events arrive", |_| received("imtcp") > 0 && received("imrelp") > 0);
     drop(daemon);
     write(sender, 2_000..3_000);
-    wait_error(sender, "tcp", "");
-    wait_error(sender, "relp", "");
+    sender.wait("it fails", |site| fails_with(site, "tcp", ""));
+    sender.wait("it fails", |site| fails_with(site, "relp", ""));
     sender.kill();
     let _daemon = rsyslog::start(place.path(), &settings);
     sender.start();
@@ -133,7 +136,7 @@ fn a_syslog_server_that_restarts_between_batches_gets_the_last_one_again() {
     write(sender, 0..1);
     sender.wait("the server gets another batch", |_| server.is_finished());
     assert!(server.join().expect("no panic").contains("order\n0 is"));
-    wait_warning(sender, "cannot tell whether its syslog server stored");
+    sender.wait("it warns", |site| warns(site, "cannot tell whether its syslog server stored"));
 }
 
 #[test]
@@ -164,13 +167,13 @@ fn an_otlp_request_with_status_400_is_not_repeated_unless_every_request_gets_it(
     let sender = &senders.sites[0];
 
     write(sender, 0..100);
-    wait_error(sender, "out", "refuses every event");
+    sender.wait("it fails", |site| fails_with(site, "out", "refuses every event"));
     is_misconfigured.store(false, Ordering::Relaxed);
-    let status = wait_status(sender, "out", |status| status["refused"] != 0);
+    let status = sender.wait_for("it gives up", |site| forwarder(site, "out"), |status| status["refused"] != 0);
     assert_eq!(kept.load(Ordering::Relaxed), 100);
     assert_fields(
         &status,
         &[("refused", json!(100)), ("last_refusal", json!("status 400 (it may have kept some of them)"))],
     );
-    wait_warning(sender, "has left out events that its target refuses");
+    sender.wait("it warns", |site| warns(site, "has left out events that its target refuses"));
 }

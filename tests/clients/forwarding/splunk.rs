@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use vigil_tests::splunk::Splunk;
-use vigil_tests::{Cluster, Site, TestClock, run};
+use vigil_tests::{Cluster, Site, TestClock, eventually, run};
 
-use super::{wait_error, wait_status, wait_warning, write};
+use super::{fails_with, forwarder, warns, write};
 
 const NEVER: Duration = Duration::MAX;
 
@@ -17,13 +17,15 @@ fn settings(splunk: &Splunk, batch: u64) -> String {
 
 #[track_caller]
 fn expect_counts(site: &Site, sent: u64, unacknowledged: u64) -> Value {
-    wait_status(site, "out", |status| status["sent"] == sent && status["unacknowledged"] == unacknowledged)
+    let has_counts = |status: &Value| status["sent"] == sent && status["unacknowledged"] == unacknowledged;
+    site.wait_for("it has these counts", |site| forwarder(site, "out"), has_counts)
 }
 
-/// Waits until the node has acted on an answer that is yet to be given.
-fn wait_question(site: &Site, splunk: &Splunk) {
+/// Lets Splunk answer this many further questions, and waits until the node has acted on them. Its next question shows that.
+#[track_caller]
+fn answer_questions(splunk: &Splunk, count: usize) {
     let before = splunk.indexer().answered_questions;
-    site.wait("it asks again", |_| splunk.indexer().answered_questions >= before + 2);
+    eventually("the node asks again", || splunk.indexer().answered_questions > before + count);
 }
 
 fn copies(splunk: &Splunk) -> Vec<usize> {
@@ -40,13 +42,13 @@ fn late_acknowledgements_and_busy_answers_repeat_nothing_and_hold_nothing_back()
     write(site, 0..500);
     site.wait_equal(500, |_| copies(&splunk).len());
     clock.advance(Duration::from_secs(35));
-    wait_question(site, &splunk);
+    answer_questions(&splunk, 1);
 
     splunk.indexer().refuses_questions = true;
-    wait_error(site, "out", "cannot ask for acknowledgements");
+    site.wait("it fails", |site| fails_with(site, "out", "cannot ask for acknowledgements"));
     splunk.indexer().refuses_events = true;
     write(site, 500..600);
-    wait_status(site, "out", |status| status["state"] == "retrying");
+    site.wait_equal("retrying", |site| forwarder(site, "out")["state"].take());
     splunk.indexer().refuses_events = false;
     assert_eq!(expect_counts(site, 0, 600)["state"], "sending");
     let listed = run(&["forwarders", "--url", &site.node().url]);
@@ -89,8 +91,8 @@ fn what_a_restarted_indexer_has_forgotten_is_sent_again() {
     clock.advance(Duration::from_secs(300));
     expect_counts(site, 30, 0);
     assert_eq!(copies(&splunk), [[2; 10], [2; 10], [1; 10]].concat());
-    wait_warning(site, "because Splunk did not acknowledge them");
-    wait_status(site, "out", |status| status["state"] == "idle");
+    site.wait("it warns", |site| warns(site, "because Splunk did not acknowledge them"));
+    site.wait_equal("idle", |site| forwarder(site, "out")["state"].take());
 }
 
 #[test]
@@ -125,11 +127,10 @@ fn a_member_hands_over_its_turn_only_after_the_acknowledgements() {
     expect_counts(a, 0, 10);
 
     b.write_settings(&settings);
-    wait_status(b, "out", |status| status["members"] == json!(["a", "b"]));
-    wait_question(a, &splunk);
-    wait_question(a, &splunk);
+    b.wait_equal(json!(["a", "b"]), |site| forwarder(site, "out")["members"].take());
+    answer_questions(&splunk, 3);
     splunk.indexer().delay = Duration::ZERO;
-    wait_status(b, "out", |status| status["state"] == "idle");
+    b.wait_equal("idle", |site| forwarder(site, "out")["state"].take());
     write(b, 10..20);
     expect_counts(b, 10, 0);
     assert_eq!(copies(&splunk), [1; 20]);
@@ -146,7 +147,7 @@ fn a_mended_token_is_read_again_and_a_test_waits_for_its_acknowledgement() {
     let is_delivered = || site.post("/v1/forwarders/out/test", "{}").1["delivered"] == true;
 
     write(site, 0..3);
-    wait_error(site, "out", "check the credentials");
+    site.wait("it fails", |site| fails_with(site, "out", "check the credentials"));
     std::fs::write(&token, Splunk::TOKEN).expect("a file");
     expect_counts(site, 0, 3);
     assert!(!is_delivered());

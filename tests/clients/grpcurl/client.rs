@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::process::{ChildStdout, Command, Stdio};
 
 use serde_json::Value;
-use vigil_tests::Site;
+use vigil_tests::{Site, TIME_LIMIT};
 
-use crate::{Daemon, TIME_LIMIT, clients, succeed};
+use crate::{Daemon, clients, succeed};
 
 #[derive(Clone)]
 pub(super) struct Grpcurl {

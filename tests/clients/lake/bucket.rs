@@ -3,14 +3,14 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use vigil_tests::{Cluster, free_port};
+use vigil_tests::{Cluster, free_port, input};
 
-use super::{Found, engines_command, erase, erasure, events, flush, ids_in_vigil, wait_for_erasure};
+use super::{Found, engines_command, erase, erasure, erasure_state, events, flush, ids_in_vigil};
 use crate::{Daemon, succeed};
 
 /// Returns the command of SeaweedFS; `None` on a machine that cannot fetch it.
 fn s3_server() -> Option<PathBuf> {
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/servers");
+    let script = input("../scripts/servers");
     let cache = succeed(Command::new(script).arg("s3"), "scripts/servers").stdout;
     Some(Path::new(String::from_utf8_lossy(&cache).trim()).join("s3")).filter(|command| command.is_file())
 }
@@ -43,7 +43,8 @@ fn two_members_export_to_one_bucket_and_erase_from_it() {
     let found = read();
     assert_eq!((found.rows.len(), found.ids()), (500, ids_in_vigil(site)));
 
-    wait_for_erasure(site, &erase(site), "done");
+    let request = erase(site);
+    site.wait_equal("done", |site| erasure_state(site, &request));
     let found = read();
     assert_eq!((found.about_the_person(), found.rows.len(), found.ids()), (0, 450, ids_in_vigil(site)));
 
@@ -53,5 +54,5 @@ fn two_members_export_to_one_bucket_and_erase_from_it() {
     flush(site);
     let request = erase(site);
     site.wait("the obstacle is named", |site| erasure(site, &request).to_string().contains("old_versions_expire"));
-    assert_eq!(erasure(site, &request)["state"], "under way");
+    assert_eq!(erasure_state(site, &request), "under way");
 }

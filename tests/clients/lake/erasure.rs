@@ -3,17 +3,17 @@
 use serde_json::json;
 use vigil_tests::{Cluster, Site, files_with, run};
 
-use super::{Lake, WHO, erase, erasure, events, flush, ids_in_vigil, status, wait_for_erasure};
+use super::{Lake, WHO, erase, erasure, erasure_state, events, flush, ids_in_vigil, status};
 
 /// Waits until all members are done with a request, and checks that its table is not.
-fn wait_for_table_alone(site: &Site, request: &str) {
+fn assert_only_a_table_is_left(site: &Site, request: &str) {
     site.wait("only the table is left", |site| {
         let rows = erasure(site, request)["members"].as_array().cloned().unwrap_or_default();
         let (tables, members): (Vec<_>, Vec<_>) = rows.iter().partition(|row| row["table"].is_string());
         members.iter().all(|row| row["state"] == "done")
             && tables.iter().any(|row| row["unreached"].to_string().contains("vigil lake forget"))
     });
-    assert_eq!(erasure(site, request)["state"], "under way");
+    assert_eq!(erasure_state(site, request), "under way");
 }
 
 #[test]
@@ -33,12 +33,12 @@ fn a_receipt_waits_for_the_files_and_a_legal_hold_keeps_its_rows() {
     assert!(!lake.table().try_exists().expect("readable"), "no new table hides the loss");
 
     lake.set_mounted(true);
-    wait_for_erasure(site, &request, "held");
+    site.wait_equal("held", |site| erasure_state(site, &request));
     let found = lake.read();
     assert_eq!((found.about_the_person(), found.ids()), (1, ids_in_vigil(site)));
 
     assert_eq!(site.delete("/v1/privacy/holds/case-7").0, 200);
-    wait_for_erasure(site, &request, "done");
+    site.wait_equal("done", |site| erasure_state(site, &request));
     let found = lake.read();
     assert_eq!((found.about_the_person(), found.rows.len(), found.ids()), (0, 180, ids_in_vigil(site)));
     assert!(files_with(&lake.table(), WHO).is_empty());
@@ -62,16 +62,16 @@ fn the_table_of_a_removed_member_keeps_an_erasure_open_until_another_takes_over_
     }
     let site = &mut cluster.sites[0];
     let request = erase(site);
-    wait_for_table_alone(site, &request);
+    assert_only_a_table_is_left(site, &request);
     assert_eq!(run(&["lake", "status", "--url", &site.node().url]).status.code(), Some(1));
 
     let id = deleted_table["id"].as_str().expect("an id");
     assert!(run(&["lake", "forget", id, "--yes", "--url", &site.node().url]).status.success());
     assert_eq!(status(site)["other_tables"].as_array().map(Vec::len), Some(1));
-    wait_for_table_alone(site, &request);
+    assert_only_a_table_is_left(site, &request);
 
     site.restart_with_settings(&taken_over.settings("1h"));
-    wait_for_erasure(site, &request, "done");
+    site.wait_equal("done", |site| erasure_state(site, &request));
     let found = taken_over.read();
     assert_eq!((found.rows.len(), found.ids()), (90, ids_in_vigil(site)));
 }
@@ -100,15 +100,16 @@ fn a_damaged_file_holds_up_only_the_merges_and_erasures_that_need_it() {
     assert!(code != 200 && failure.to_string().contains("is damaged"), "{failure}");
     assert!(lake.table().join("_merged/day=2026-01-31").is_dir(), "the other days are merged");
 
-    wait_for_erasure(site, &erase(site), "done");
+    let request = erase(site);
+    site.wait_equal("done", |site| erasure_state(site, &request));
     let order = json!({"where": "user:bert", "classes": ["logs"], "reason": "request 18", "no_late": true});
     let (_, answer) = site.post("/v1/privacy/erase", &order.to_string());
     let blocked = answer["request"].as_str().expect("a request");
     site.wait("the sound files are rewritten", |_| files_of("01").len() == 1);
-    assert_eq!(erasure(site, blocked)["state"], "under way");
+    assert_eq!(erasure_state(site, blocked), "under way");
 
     std::fs::write(damaged, sound).expect("writable");
-    wait_for_erasure(site, blocked, "done");
+    site.wait_equal("done", |site| erasure_state(site, blocked));
     assert_eq!(lake.read().ids(), ids_in_vigil(site));
 }
 

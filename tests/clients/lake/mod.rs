@@ -5,12 +5,11 @@ mod erasure;
 mod export;
 mod retention;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use vigil_tests::Site;
+use vigil_tests::{Site, eventually, input};
 
 use crate::{clients, succeed};
 
@@ -59,15 +58,14 @@ struct Found {
 impl Found {
     /// Reads a table until a glob and the Delta log yield the same rows. They differ while a writer replaces files.
     fn at(location: &[&str]) -> Found {
-        let begun = Instant::now();
-        loop {
+        eventually("the engines agree", || {
             let output = engines_command(&[&["read"], location].concat()).output().expect("Python can be run");
             let answer: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
-            if let Some(rows) = answer["glob"].as_array().filter(|rows| json!(ids(rows)) == answer["delta"]) {
-                return Found { files: answer["files"].as_u64().expect("a count"), rows: rows.clone() };
+            match answer["glob"].as_array().filter(|rows| json!(ids(rows)) == answer["delta"]) {
+                Some(rows) => Ok(Found { files: answer["files"].as_u64().expect("a count"), rows: rows.clone() }),
+                None => Err(format!("{output:?}")),
             }
-            assert!(begun.elapsed() < Duration::from_secs(120), "the engines disagree: {output:?}");
-        }
+        })
     }
 
     fn ids(&self) -> Vec<String> {
@@ -91,7 +89,7 @@ fn ids_in_vigil(site: &Site) -> Vec<String> {
 
 fn engines_command(arguments: &[&str]) -> Command {
     let mut command = Command::new(clients().join("engines/bin/python"));
-    command.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/programs/lake.py")).args(arguments);
+    command.arg(input("clients/programs/lake.py")).args(arguments);
     command.env_clear().env("AWS_EC2_METADATA_DISABLED", "true");
     command
 }
@@ -136,6 +134,6 @@ fn erasure(site: &Site, request: &str) -> Value {
     site.client().get("/v1/privacy/erasures", &[("request", request)]).expect("reachable").json()["erasures"][0].clone()
 }
 
-fn wait_for_erasure(site: &Site, request: &str, state: &str) {
-    site.wait(&format!("the erasure is {state}"), |site| erasure(site, request)["state"] == state);
+fn erasure_state(site: &Site, request: &str) -> Value {
+    erasure(site, request)["state"].take()
 }

@@ -3,7 +3,7 @@
 use serde_json::json;
 use vigil_tests::{Cluster, dated_events};
 
-use super::{Lake, erase, events, flush, ids_in_vigil, status, wait_for_erasure};
+use super::{Lake, erase, erasure_state, events, flush, ids_in_vigil, status};
 
 const DAY: i64 = 86_400;
 const SIZE_LIMIT: &str = "retention: {grace: 0s, logs: {size: 1MiB}}\n";
@@ -58,7 +58,8 @@ fn a_size_limit_waits_for_the_export_and_an_erasure_finds_rows_that_only_the_lak
     flush(site);
     assert_eq!(lake.read().ids(), all);
 
-    wait_for_erasure(site, &erase(site), "done");
+    let request = erase(site);
+    site.wait_equal("done", |site| erasure_state(site, &request));
     let found = lake.read();
     assert_eq!((found.about_the_person(), found.rows.len()), (0, 190));
 }

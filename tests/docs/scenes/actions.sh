@@ -28,6 +28,5 @@ edit '--key ana.key' '--key ana.key -y'
 lose_branch() {
     VIGIL_ACTIONS__SOCKET=$PWD/absent add_member branch 127.0.0.1:8081 127.0.0.1:7703
     stop_node 127.0.0.1:8081
-    await_output offline vigil peers
 }
 before 'vigil act stop' lose_branch

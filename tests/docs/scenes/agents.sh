@@ -22,6 +22,6 @@ send_with_all() {
     send_with_rsyslog
     send_with_syslog_ng
     send_with_journald
-    for source in relp syslog journald; do await_output 'sent by' vigil query "source:=$source"; done
+    for source in relp syslog journald; do eventually prints 'sent by' vigil query "source:=$source"; done
 }
 before 'vigil query' 'send_with_all'

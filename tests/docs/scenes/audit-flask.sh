@@ -4,7 +4,7 @@ python() { sdk_python "$@"; }
 flask() { exec "$CLIENTS/venv/bin/python" -m flask "$@"; }
 edit '2>&1 &' '2>&1 & application=$!; eventually grep Running flask.log'
 edit 'curl http://127.0.0.1:5000/orders/8' 'command curl -sS http://127.0.0.1:5000/orders/8'
-before "vigil query '* |" 'await_output ben vigil query "action.category:API | fields actor.username"'
+before "vigil query '* |" 'eventually prints ben vigil query "action.category:API | fields actor.username"'
 
 # The first verification follows the application's stop, and the second one the edit.
 verify() {

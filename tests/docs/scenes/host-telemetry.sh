@@ -1,6 +1,7 @@
 { block_with 'input: host'; echo '    sensor: off'; } > vigil.yaml
 vigil up
-await_output 'job' vigil promql node_memory_MemAvailable_bytes
+eventually prints 'job' vigil promql node_memory_MemAvailable_bytes
 # The node has looked at the processes once, so the next is new to it.
-await_output 'may be missed' curl "http://$VIGIL_HTTP/v1/status"
+eventually prints 'may be missed' curl "http://$VIGIL_HTTP/v1/status"
+# nothing happens: this is the process that the page looks for, and nobody waits for it.
 sleep 321 &

@@ -33,4 +33,4 @@ edit 'export VIGIL_URL=https://site-a.example.org:8080' 'start_sites; export VIG
 edit 'vigil login ada < admin.password' 'vigil login ada < admin.password; eventually vigil sync --wait'
 edit 'severity=critical --send' 'severity=critical --send; grep -q "\"topic\":\"ada\"" notifications'
 edit https://shop.example.org/ http://127.0.0.1:9080/
-before 'vigil workflows save' 'await_output "3/3 up" vigil checks; eventually curl --cacert ca.crt https://127.0.0.1:8443/status/main'
+before 'vigil workflows save' 'eventually prints "3/3 up" vigil checks; eventually curl --cacert ca.crt https://127.0.0.1:8443/status/main'

@@ -6,19 +6,19 @@ printf 'title: Errors\nid: errors\nquery: level:error\nwindow: 1h\nwhen: count >
 vigil rules import rule.yml --activate
 echo '{"level":"error","host":"web-1","message":"disk full"}' > error.json
 vigil ingest error.json
-await_output Errors vigil alerts
+eventually prints Errors vigil alerts
 vigil token create me --role admin > admin.secret
 as_admin() { VIGIL_TOKEN_FILE=admin.secret vigil "$@"; }
 as_admin token create agents --role writer > agents.token
 edit 'vigil config check' 'exits 3 vigil config check'
 edit 'vigil query error' 'exits 5 vigil query error'
-before 'vigil query --class audit' 'await_output refuse as_admin query --class audit event.action:=access.refuse'
+before 'vigil query --class audit' 'eventually prints refuse as_admin query --class audit event.action:=access.refuse'
 for command in 'query --class' 'query '\''level' status peers 'alerts why' 'audit verify'; do edit "vigil $command" "as_admin $command"; done
 
 start_full_node() {
     VIGIL_STORAGE__MIN_FREE=1000TiB "$program" up --name site-c --data-dir full --http 127.0.0.1:8082 --listen 127.0.0.1:7705 &
     nodes[127.0.0.1:8082]=$!
-    await_output 'no space' vigil status --url http://127.0.0.1:8082
+    eventually prints 'no space' vigil status --url http://127.0.0.1:8082
 }
 before 'vigil health --for' start_full_node
 edit 'vigil health --for' 'exits 1 vigil health --url http://127.0.0.1:8082 --for'
@@ -30,14 +30,13 @@ lose_peer() {
     as_admin invite -q > ticket
     eventually join_at http://127.0.0.1:8081 --wait
     stop_node 127.0.0.1:8081
-    await_output offline as_admin peers
 }
 before 'as_admin peers'$'\n' lose_peer
 
 start_new_node() { vigil up --name site-c --data-dir c --http 127.0.0.1:8082 --listen 127.0.0.1:7705; }
-before 'vigil join - < ticket' 'start_new_node; await_output ticket_used join_at http://127.0.0.1:8082'
+before 'vigil join - < ticket' 'start_new_node; eventually prints ticket_used join_at http://127.0.0.1:8082'
 edit 'vigil join - < ticket' 'exits 1 join_at http://127.0.0.1:8082'
 
 incident() { as_admin alerts | grep Errors | cut -d' ' -f1 | grep .; }
-before 'as_admin alerts why' 'await_output ops as_admin alerts why "$(incident)"'
+before 'as_admin alerts why' 'eventually prints ops as_admin alerts why "$(incident)"'
 edit INCIDENT '$(incident)'

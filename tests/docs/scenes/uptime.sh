@@ -15,4 +15,4 @@ stop_server() {
     { cat shop.yaml; printf 'interval: 5s\nconfirm: 0s\n'; } | vigil checks save shop - --activate
 }
 before 'vigil checks show shop' stop_server
-before "echo '{name: Nightly" 'move_node 127.0.0.1:8082 127.0.0.1:8080; await_output "in step" vigil peers'
+before "echo '{name: Nightly" 'move_node 127.0.0.1:8082 127.0.0.1:8080; eventually prints "in step" vigil peers'

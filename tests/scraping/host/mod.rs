@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::{Child, Command};
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Site};
+use vigil_tests::{Cluster, Site, eventually};
 
 use crate::get;
 
@@ -33,30 +33,32 @@ fn status(site: &Site) -> Value {
     get(site, "/v1/status", &[])["host"].take()
 }
 
-fn wait_for_gap(site: &Site, text: &str) {
-    site.wait(&format!("a gap says `{text}`"), |site| status(site)["gaps"].to_string().contains(text));
+fn has_gap(site: &Site, text: &str) -> bool {
+    status(site)["gaps"].to_string().contains(text)
 }
 
 /// Waits for an event, and returns the newest.
+#[track_caller]
 fn event(site: &Site, filter: &str) -> Value {
     event_after(site, filter, || ())
 }
 
 /// Repeats an action until it has its event. What happens before the first look at the host has none.
-fn event_after(site: &Site, filter: &str, action: impl Fn()) -> Value {
-    site.wait(filter, |site| {
+#[track_caller]
+fn event_after(site: &Site, filter: &str, mut action: impl FnMut()) -> Value {
+    eventually(filter, || {
         action();
-        std::thread::sleep(std::time::Duration::from_millis(200));
-        site.client().count(filter) > 0
-    });
-    site.client().rows(filter).remove(0)
+        site.client().rows(filter).into_iter().next()
+    })
 }
 
-/// Waits until changes in a watched directory are noticed.
-fn wait_watched(site: &Site, local: &Path, name_on_host: &str) {
-    let count = std::cell::Cell::new(0);
+/// Changes a file in a watched directory until that is noticed.
+#[track_caller]
+fn assert_watched(site: &Site, local: &Path, name_on_host: &str) {
+    let mut count = 0;
     event_after(site, &format!("TargetFilename:={:?}", format!("{name_on_host}/probe")), || {
-        std::fs::write(local.join("probe"), count.replace(count.get() + 1).to_string()).expect("writable");
+        count += 1;
+        std::fs::write(local.join("probe"), count.to_string()).expect("writable");
     });
 }
 
@@ -72,8 +74,8 @@ fn add_rule(site: &Site, title: &str, mut source: Value, selection: &Value) {
     site.wait("the rule is in force", |site| site.rule_set() != before);
 }
 
-fn wait_for_incident(site: &Site, title: &str) {
-    site.wait(title, |site| get(site, "/v1/incidents", &[])["incidents"].to_string().contains(title));
+fn has_incident(site: &Site, title: &str) -> bool {
+    get(site, "/v1/incidents", &[])["incidents"].to_string().contains(title)
 }
 
 fn sha256(path: impl AsRef<Path>) -> String {

@@ -6,9 +6,10 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 
 use serde_json::json;
+use vigil_tests::eventually;
 
-use super::{add_rule, directory, event, settings, sha256, start, wait_for_gap, wait_for_incident, wait_watched};
-use crate::{wait_for, wait_until_absent};
+use super::{add_rule, assert_watched, directory, event, has_gap, has_incident, settings, sha256, start};
+use crate::{first_series, query};
 
 fn write(root: &Path, name: &str, text: &str) {
     let path = root.join(name);
@@ -26,16 +27,18 @@ fn metrics_come_from_the_mounted_host_and_a_missing_file_is_a_gap() {
     write(root.path(), "proc/1/net/dev", &(device("eth0") + &device("eth1")));
     let cluster = start(json!({"collect": "metrics", "root": root.path(), "labels": {"env": "prod"}}));
     let site = &cluster.sites[0];
-    let load = wait_for(site, "node_load5 == 0.5");
+    let load = eventually("the load is read", || first_series(site, "node_load5 == 0.5"));
     assert_eq!(load["metric"], json!({"__name__": "node_load5", "job": "node", "instance": "db-1", "env": "prod"}));
-    wait_for(site, r#"node_network_transmit_bytes_total{device="eth1"} == 3000"#);
-    wait_for(site, r#"node_scrape_collector_success{collector="cpu"} == 0"#);
-    wait_for_gap(site, "proc/stat: No such file");
+    eventually("the devices are read", || {
+        first_series(site, r#"node_network_transmit_bytes_total{device="eth1"} == 3000"#)
+    });
+    eventually("the collector fails", || first_series(site, r#"node_scrape_collector_success{collector="cpu"} == 0"#));
+    site.wait("the gap is named", |site| has_gap(site, "proc/stat: No such file"));
 
     write(root.path(), "proc/1/net/dev", &device("eth0"));
-    wait_until_absent(site, r#"node_network_transmit_bytes_total{device="eth1"}"#);
+    site.wait("the series end", |site| query(site, r#"node_network_transmit_bytes_total{device="eth1"}"#).is_empty());
     site.write_settings(&settings(json!({"collect": "metrics", "root": root.path(), "job": "machines"})));
-    wait_for(site, r#"up{job="machines"} == 1"#);
+    eventually("the job is renamed", || first_series(site, r#"up{job="machines"} == 1"#));
 }
 
 #[test]
@@ -54,7 +57,7 @@ fn changes_of_files_are_reported_also_after_a_stop() {
         json!({"category": "file_event"}),
         &json!({"TargetFilename|startswith": "/etc/cron.d/"}),
     );
-    wait_watched(site, &etc, "/etc");
+    assert_watched(site, &etc, "/etc");
 
     let before = sha256(etc.join("passwd"));
     write(root.path(), "etc/a.swp", "");
@@ -64,7 +67,7 @@ fn changes_of_files_are_reported_also_after_a_stop() {
     let changed = event(site, r#"TargetFilename:="/etc/passwd" event.action:=file_changed"#);
     assert_eq!((&changed["Hashes"], &changed["PreviousHashes"]), (&json!(sha256(etc.join("passwd"))), &json!(before)));
     assert_eq!(event(site, r#"TargetFilename:="/etc/link""#)["file.target_path"], "../secret");
-    wait_for_incident(site, "new-cron-job");
+    site.wait("the rule fires", |site| has_incident(site, "new-cron-job"));
 
     let state = site.dir.join("host/files.json");
     site.wait("the state is stored", |_| fs::read_to_string(&state).is_ok_and(|state| state.contains("cron.d/job")));
@@ -101,12 +104,12 @@ fn logins_are_followed_through_a_rotation() {
     let cluster = start(json!({"collect": "logins", "root": root.path(), "sensor": "off"}));
     let site = &cluster.sites[0];
     add_rule(site, "ben-logs-in", json!({"service": "auth"}), &json!({"User": "ben"}));
-    wait_for_gap(site, "/var/log/btmp cannot be read");
+    site.wait("the gap is named", |site| has_gap(site, "/var/log/btmp cannot be read"));
 
     log_in("ana");
     fs::rename(&wtmp, wtmp.with_extension("1")).expect("writable");
     log_in("ben");
     assert_eq!(event(site, "User:=ben")["message"], "ben logged in on pts/0 from 192.0.2.7");
     assert_eq!(["User:=earlier", "User:=ana"].map(|filter| site.client().count(filter)), [0, 1]);
-    wait_for_incident(site, "ben-logs-in");
+    site.wait("the rule fires", |site| has_incident(site, "ben-logs-in"));
 }

@@ -1,13 +1,10 @@
 //! The input on this machine, without a sensor.
 
-use std::cell::RefCell;
 use std::net::{TcpListener, TcpStream};
 
 use serde_json::json;
 
-use super::{
-    Waiting, add_rule, directory, event, event_after, settings, sha256, start, status, wait_for_gap, wait_for_incident,
-};
+use super::{Waiting, add_rule, directory, event, event_after, has_gap, has_incident, settings, sha256, start, status};
 use crate::{command, get};
 
 #[test]
@@ -22,20 +19,20 @@ fn a_process_is_reported_without_its_password_and_the_gap_is_named() {
         &json!({"Image|endswith": "/sh", "CommandLine|contains": "polled-marker mysql"}),
     );
     // The gap appears after the first look.
-    wait_for_gap(site, "processes that run for less than 200ms may be missed");
+    site.wait("the gap is named", |site| has_gap(site, "processes that run for less than 200ms may be missed"));
 
     // On a busy machine, an event does not wait for its hash.
     let own = format!("CommandLine:polled-marker ParentProcessId:={}", std::process::id());
-    let shells = RefCell::new(Vec::new());
+    let mut shells = Vec::new();
     let started = event_after(site, &format!("{own} event.action:=process_started Hashes:*"), || {
-        shells.borrow_mut().push(Waiting::with(&["polled-marker", "mysql", "-e", "select 1;", "-phunter2"]));
+        shells.push(Waiting::with(&["polled-marker", "mysql", "-e", "select 1;", "-phunter2"]));
     });
     assert_eq!(started["Hashes"], sha256("/bin/sh"));
     assert_eq!(started["ParentImage"], json!(std::env::current_exe().expect("it has a path")));
     assert!(started["User"].is_string() && !started.to_string().contains("hunter2"), "{started}");
     drop(shells);
     event(site, &format!("ProcessId:={} event.action:=process_exited", started["ProcessId"]));
-    wait_for_incident(site, "polled-shell");
+    site.wait("the rule fires", |site| has_incident(site, "polled-shell"));
 
     assert_eq!(status(site)["sensor"], "absent");
     for text in [command(site, &["doctor"]), site.node().printed()] {
@@ -48,7 +45,7 @@ fn a_process_is_reported_without_its_password_and_the_gap_is_named() {
             && !status["warnings"].to_string().contains("may be missed")
     });
     site.write_settings(&settings(json!({"collect": "connections", "sensor": "off"})));
-    wait_for_gap(site, "inside containers are not seen");
+    site.wait("the gap is named", |site| has_gap(site, "inside containers are not seen"));
 }
 
 #[test]
@@ -66,14 +63,13 @@ fn ports_and_connections_name_their_process() {
     );
     event(site, &format!("LocalPort:={port} Protocol:=tcp Image:*"));
 
-    let open = RefCell::new(Vec::new());
+    let mut open = Vec::new();
     let outbound = event_after(site, &format!("DestinationPort:={port} Initiated:=true ProcessId:={pid}"), || {
-        open.borrow_mut()
-            .push((TcpStream::connect(address).expect("it listens"), listener.accept().expect("it connects")));
+        open.push((TcpStream::connect(address).expect("it listens"), listener.accept().expect("it connects")));
     });
     assert_eq!(outbound["Image"], json!(std::env::current_exe().expect("it has a path")));
     event(site, &format!("DestinationPort:={port} Initiated:=false"));
-    wait_for_incident(site, "odd-port");
+    site.wait("the rule fires", |site| has_incident(site, "odd-port"));
     drop(listener);
     event(site, &format!("LocalPort:={port} event.action:=port_closed"));
 }

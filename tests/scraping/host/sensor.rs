@@ -6,9 +6,10 @@ use std::os::unix::net::{UnixListener, UnixStream};
 use std::process::{Command, Stdio};
 
 use serde_json::json;
+use vigil_tests::eventually;
 use vigil_tests::sensor::SensorProcess;
 
-use super::{add_rule, directory, event, start, status, wait_for_gap, wait_for_incident, wait_watched};
+use super::{add_rule, assert_watched, directory, event, has_gap, has_incident, start, status};
 
 #[test]
 fn a_short_command_raises_its_incident_and_polling_takes_over_from_the_sensor() {
@@ -21,22 +22,21 @@ fn a_short_command_raises_its_incident_and_polling_takes_over_from_the_sensor() 
     site.wait("the sensor is connected", |site| status(site)["sensor"] == "connected");
 
     let filter = format!("ParentProcessId:={} CommandLine:=\"base64 -d /dev/null\" ExitCode:=0", std::process::id());
-    let is_refused = |site: &_| status(site)["gaps"].to_string().contains("connector is unavailable");
+    let is_refused = |site: &_| has_gap(site, "connector is unavailable");
     site.wait("the command is seen", |site| {
         assert!(
             Command::new("base64").args(["-d", "/dev/null"]).stdin(Stdio::null()).status().expect("it runs").success()
         );
-        std::thread::sleep(std::time::Duration::from_millis(100));
         is_refused(site) || site.client().count(&filter) > 0
     });
     if is_refused(site) {
         // The harness would hide `eprintln!` for a test that passes.
         let _ = std::io::stderr().write_all(b"\nskipped: short-lived processes need the kernel's process connector\n");
     } else {
-        wait_for_incident(site, "decoding");
+        site.wait("the rule fires", |site| has_incident(site, "decoding"));
     }
     drop(sensor);
-    wait_for_gap(site, "processes that run for less than 200ms may be missed");
+    site.wait("the gap is named", |site| has_gap(site, "processes that run for less than 200ms may be missed"));
 }
 
 #[test]
@@ -48,7 +48,7 @@ fn the_sensor_takes_no_orders_and_keeps_events_for_a_stopped_node() {
     let mut cluster = start(json!({"collect": "files", "watch": name, "ignore": "*/keys", "sensor": socket}));
     let site = &mut cluster.sites[0];
     site.wait("the sensor is connected", |site| status(site)["sensor"] == "connected");
-    wait_watched(site, watched.path(), &name);
+    assert_watched(site, watched.path(), &name);
 
     site.stop();
     fs::create_dir_all(watched.path().join("keys/a")).expect("writable");
@@ -71,13 +71,11 @@ fn losses_and_unknown_messages_are_reported() {
     let cluster = start(json!({"collect": "processes", "sensor": socket}));
     let site = &cluster.sites[0];
     listener.set_nonblocking(true).expect("it is open");
-    let accepted = std::cell::OnceCell::new();
-    site.wait("the node connects", |_| listener.accept().is_ok_and(|(stream, _)| accepted.set(stream).is_ok()));
-    let mut stream = accepted.into_inner().expect("the wait has ended");
+    let (mut stream, _) = eventually("the node connects", || listener.accept());
     let lost = json!({"lost": {"subject": "processes", "cause": "kernel", "count": 42}});
     writeln!(stream, "nonsense\n{lost}").expect("the node reads");
     assert_eq!(event(site, "event.action:=events_lost")["count"], 42);
-    wait_for_gap(site, "the kernel dropped 42 notices about processes");
+    site.wait("the gap is named", |site| has_gap(site, "the kernel dropped 42 notices about processes"));
     let metrics = site.client().get("/metrics", &[]).expect("the node is reachable").text;
     assert!(metrics.contains("vigil_host_lost_total{cause=\"kernel\"} 42"), "{metrics}");
     assert!(crate::get(site, "/v1/status", &[])["ingest"]["sources"].to_string().contains("is not understood"));
