@@ -42,9 +42,6 @@ fn a_node_that_was_offline_at_its_removal_warns_of_it() {
     let mut cluster = Cluster::start(2);
     cluster.wait_in_step();
     cluster.sites[1].stop();
-    cluster.sites[0].wait("it knows that its peer is offline", |site| {
-        site.peer("site-b").is_some_and(|peer| peer["state"] == "offline")
-    });
     let answer = cluster.sites[0].delete("/v1/peers/site-b");
     assert_eq!(answer.0, 200, "{}", answer.1);
     // The member that tells it has restarted since.

@@ -2,10 +2,11 @@
 
 use std::path::Path;
 use std::process::Output;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::Value;
-use vigil_tests::{Cluster, Site, run};
+use vigil_tests::remote_write::now_millis;
+use vigil_tests::{Cluster, Site, eventually, run};
 
 use crate::events;
 
@@ -73,8 +74,9 @@ fn a_partial_archive_needs_earlier_blocks_and_omitted_bodies_come_later() {
     cluster.sites[1].stop();
     cluster.sites[0].client().ingest(&events(0..2_000, "early"));
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970");
+    // A block of the same millisecond could count as earlier.
+    eventually("the next block is dated later", || u128::from(now_millis().unsigned_abs()) > now.as_millis());
     let now = format!("{}.{:09}", now.as_secs(), now.subsec_nanos());
-    std::thread::sleep(Duration::from_millis(20));
     cluster.sites[0].client().ingest(&events(0..1_000, "late"));
     export(&cluster.sites[0], &file("headers.vigil"), &["--class", "control,audit"]);
     export(&cluster.sites[0], &file("whole.vigil"), &[]);

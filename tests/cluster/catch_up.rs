@@ -1,8 +1,6 @@
 //! Tests that a returning node and a new node both catch up completely.
 
-use std::time::Duration;
-
-use vigil_tests::Cluster;
+use vigil_tests::{Cluster, unsettled};
 
 use crate::events;
 
@@ -58,11 +56,13 @@ fn a_node_joins_a_cluster_of_a_million_events_through_a_port_that_loses_packets(
     cluster.sites[0].start();
     cluster.add("site-b", &[]).start();
     let ticket = cluster.sites[0].invite();
-    cluster.sites[1].join_by(&ticket);
+    {
+        let _unsettled = unsettled("it is queried while it catches up");
+        cluster.sites[1].join_by(&ticket);
+    }
     cluster.sites[1].wait("the first events are there", |site| site.client().count("request") > 0);
     cluster.wait_in_step();
     assert_eq!(cluster.sites[1].client().count("request"), 1_000_000);
     assert!(proxy.passed() > 1_000, "the events came through the port");
-    std::thread::sleep(Duration::from_millis(10));
     cluster.same_rows("n:>999000 | sort by n | fields n, _id, _time, message");
 }

@@ -8,6 +8,8 @@ use serde_json::{Value, json};
 use vigil_model::Timestamp;
 use vigil_tests::{Cluster, Site, dated_events, files_with, run};
 
+use crate::states::archived_events;
+
 const DAY: i64 = 86_400;
 const COUNT: (&str, &str) = ("q", "* | stats count() as n");
 
@@ -20,10 +22,6 @@ fn settings(store: &Path) -> String {
 
 fn get(site: &Site, path: &str, parameters: &[(&str, &str)]) -> Value {
     site.client().get(path, parameters).expect("reachable").json()
-}
-
-fn wait_archived(site: &Site, events: u64) {
-    site.wait_equal(events, |site| get(site, "/v1/archive", &[])["events"].clone());
 }
 
 fn whole_count(site: &Site) -> Value {
@@ -47,7 +45,7 @@ fn a_removal_and_later_answers_name_the_events_that_are_only_in_the_folder_of_th
     let (holder, stays) = if author.holders("logs", "author").contains(&"b".to_owned()) { ("b", 2) } else { ("c", 1) };
     let survivor = &cluster.sites[stays];
     author.client().ingest(&dated_events(0..400, "old", -DAY));
-    wait_archived(survivor, 400);
+    survivor.wait_equal(400, archived_events);
     author.wait_equal(0, |site| site.records_here("logs"));
 
     let said = remove(survivor, holder);
@@ -75,7 +73,7 @@ fn a_node_that_has_left_says_that_its_archived_events_stayed_behind() {
     let cluster = Cluster::asking_members(&[("hq", &shared), ("shop", &shared)]);
     let shop = &cluster.sites[1];
     shop.client().ingest(&dated_events(0..100, "old", -DAY));
-    wait_archived(&cluster.sites[0], 100);
+    cluster.sites[0].wait_equal(100, archived_events);
     cluster.wait_records("logs", 0);
 
     let (_, left) = shop.post("/v1/leave", "");
@@ -100,7 +98,7 @@ fn the_objects_of_a_removed_member_expire_unless_a_hold_or_a_longer_rule_keeps_t
     for days in [40, 30, 10] {
         cluster.sites[2].client().ingest(&dated_events(0..50, "old", -days * DAY));
         archived += 50;
-        wait_archived(&cluster.sites[0], archived);
+        cluster.sites[0].wait_equal(archived, archived_events);
     }
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs().cast_signed();
     let hold = json!({"name": "case-7", "to": Timestamp::from_millis((now - 35 * DAY) * 1_000).to_string()});
@@ -115,13 +113,13 @@ fn the_objects_of_a_removed_member_expire_unless_a_hold_or_a_longer_rule_keeps_t
     let hq = &cluster.sites[0];
     let stored_objects = |_: &Site| files_with(store.path(), "VIGILIDX").len();
     hq.wait_equal(2, stored_objects);
-    wait_archived(hq, 100);
+    hq.wait_equal(100, archived_events);
     assert_eq!(whole_count(hq), 100);
 
     assert_eq!(hq.delete("/v1/privacy/holds/case-7").0, 200);
     hq.wait_equal(1, stored_objects);
     for site in cluster.running() {
-        wait_archived(site, 50);
+        site.wait_equal(50, archived_events);
         assert_eq!(whole_count(site), 50);
     }
 }
@@ -140,7 +138,7 @@ fn the_objects_of_a_removed_member_last_as_long_as_the_longest_archive_keep() {
     ]);
     for (days, archived) in [(30, 50), (10, 100)] {
         cluster.sites[2].client().ingest(&dated_events(0..50, "old", -days * DAY));
-        wait_archived(&cluster.sites[0], archived);
+        cluster.sites[0].wait_equal(archived, archived_events);
     }
     cluster.wait_same_headers();
     remove(&cluster.sites[0], "shop");
@@ -148,8 +146,7 @@ fn the_objects_of_a_removed_member_last_as_long_as_the_longest_archive_keep() {
 
     cluster.sites[0].restart_with_settings(&with_keep(store.path(), "5d"));
     let lab = &cluster.sites[0];
-    let archived = |lab: &Site| get(lab, "/v1/archive", &[])["events"].clone();
-    assert_eq!(lab.wait_for("an object expires", archived, |events| events != 100), 50);
+    assert_eq!(lab.wait_for("an object expires", archived_events, |events| *events != 100), 50);
 }
 
 #[test]
@@ -158,7 +155,7 @@ fn an_explanation_reads_the_cold_storage_that_a_removed_member_has_left() {
     let cluster = Cluster::asking_members(&[("hq", &settings(store.path())), ("shop", &settings(store.path()))]);
     cluster.sites[1].client().ingest(&dated_events(0..50, "old", -300));
     let hq = &cluster.sites[0];
-    wait_archived(hq, 50);
+    hq.wait_equal(50, archived_events);
     hq.wait_equal(0, |hq| hq.records_here("logs"));
     remove(hq, "shop");
     let explained = run(&["explain", "case:old", "--from", "-30m", "--url", &hq.node().url]);
@@ -176,7 +173,7 @@ fn an_object_stays_listed_if_the_remover_of_its_author_had_not_heard_of_it() {
     cluster.sites[2].client().ingest(&dated_events(0..100, "old", -DAY));
     cluster.sites[1].wait_equal(100, |office| office.records_here("logs"));
     cluster.sites[2].restart_with_settings(&shared);
-    wait_archived(&cluster.sites[1], 100);
+    cluster.sites[1].wait_equal(100, archived_events);
     cluster.running().for_each(|site| site.wait_equal(0, |site| site.records_here("logs")));
     cluster.sites[2].kill();
     cluster.sites[1].stop();

@@ -3,12 +3,13 @@
 use std::io::Write;
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::sync::{Arc, OnceLock};
 
 use serde_json::Value;
-use vigil_tests::{Cluster, ReceivedRequest, Site, dated_events};
+use vigil_tests::{Cluster, ReceivedRequest, Site, dated_events, unsettled};
+
+use crate::states::archived_events;
 
 const EVENTS: u64 = 300;
 /// Events are uploaded at once, but stay on the disks.
@@ -23,7 +24,7 @@ struct SlowBucket {
 #[derive(Default)]
 struct Gate {
     is_awaited: AtomicBool,
-    is_open: AtomicBool,
+    opened: OnceLock<()>,
 }
 
 impl SlowBucket {
@@ -52,9 +53,7 @@ fn answer(mut stream: TcpStream, dir: &Path, gate: &Gate) -> Option<()> {
     };
     if method == "GET" && name?.ends_with(".vigil") {
         gate.is_awaited.store(true, Ordering::SeqCst);
-        while !gate.is_open.load(Ordering::SeqCst) {
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        gate.opened.wait();
     }
     let headers = "etag: \"1\"\r\nlast-modified: Thu, 01 Jan 2026 00:00:00 GMT\r\nconnection: close";
     write!(stream, "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n{headers}\r\n\r\n", bytes.len()).ok()?;
@@ -78,7 +77,7 @@ fn writer_and_reader(store: &Path, start: fn(&[(&str, &str)]) -> Cluster) -> Clu
     cluster.place("logs", 2);
     cluster.sites[0].client().ingest(&dated_events(0..EVENTS, "old", -86_400));
     let reader = &cluster.sites[2];
-    reader.wait_equal(EVENTS, |site| get(site, "/v1/archive", &[])["events"].clone());
+    reader.wait_equal(EVENTS, archived_events);
     assert_eq!(reader.records_here("logs"), 0);
     cluster
 }
@@ -112,7 +111,10 @@ fn a_page_has_the_rows_that_arrive_on_the_disk_during_their_download() {
     reader.set("AWS_ACCESS_KEY_ID", "key");
     reader.set("AWS_SECRET_ACCESS_KEY", "secret");
     let location = format!("to: 's3://bucket', endpoint: '{}', region: us-east-1", bucket.endpoint);
-    reader.restart_with_settings(&format!("site: north\narchive: {{{location}, {RULES}}}"));
+    {
+        let _unsettled = unsettled("a worker that reads an object hangs until the bucket is opened");
+        reader.restart_with_settings(&format!("site: north\narchive: {{{location}, {RULES}}}"));
+    }
 
     reader.whole_answer("/v1/query", &[("q", "*"), ("from", "-1h")]);
     let client = reader.client();
@@ -121,7 +123,7 @@ fn a_page_has_the_rows_that_arrive_on_the_disk_during_their_download() {
     });
     reader.wait("the query downloads an object", |_| bucket.gate.is_awaited.load(Ordering::SeqCst));
     copy_events_to_reader(&cluster);
-    bucket.gate.is_open.store(true, Ordering::SeqCst);
+    bucket.gate.opened.set(()).expect("it is opened once");
     let page = query.join().expect("the query ends");
     assert_eq!(rows(&page), EVENTS, "complete: {}, missing: {}", page["complete"], page["missing"]);
 }

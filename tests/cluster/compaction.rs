@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde_json::json;
-use vigil_tests::{Cluster, Release, Site, TestClock, releases_are_available, run};
+use vigil_tests::{Cluster, Release, Site, TestClock, releases_are_available, run, throughout};
 
 use crate::pruning::{RETENTION, gauge, pruned_blocks, send_expired, succeeds, vigil};
 
@@ -11,6 +11,8 @@ const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 const DAYS_A_STEP: u32 = 5;
 /// The blocks of events that each member seals in a step.
 const BLOCKS_A_STEP: u64 = 6;
+/// With the settings of [`at_once`], passes are a second apart.
+const SEVERAL_PASSES: Duration = Duration::from_secs(4);
 const FOR_A_MONTH: &str = "retention: {grace: 0s, logs: {age: 30d}, audit: {age: 30d}, findings: {age: 30d}}\n";
 
 /// Settings with which expired blocks go within seconds.
@@ -39,8 +41,6 @@ fn live(cluster: &Cluster, clock: &TestClock, days: u32) {
         for site in cluster.running().flat_map(|site| std::iter::repeat_n(site, BLOCKS_A_STEP as usize)) {
             site.client().ingest(&json!({"message": "sunrise"}).to_string());
         }
-        // Time for the upkeep of these days.
-        std::thread::sleep(Duration::from_millis(250));
         cluster.wait_same_headers();
     }
 }
@@ -158,11 +158,14 @@ fn a_compacted_node_exports_admits_and_joins() {
 
     if releases_are_available() {
         let ticket = cluster.sites[0].invite();
-        let released = cluster.add("released", &[]);
-        released.use_program(Release::Format8.program());
-        released.start();
-        let (_, answer) = released.join(&ticket);
+        let outdated = cluster.add("outdated", &[]);
+        outdated.use_program(Release::Format8.program());
+        outdated.start();
+        let (_, answer) = outdated.join(&ticket);
         assert!(answer.to_string().contains("has compacted its logs"), "{answer}");
+
+        cluster.join_released(Release::LAST);
+        cluster.sites[2].wait_equal(2, |site| site.client().count("host:kept"));
     }
 }
 
@@ -191,9 +194,7 @@ fn an_author_keeps_the_headers_of_events_that_another_member_keeps_longer() {
     cluster.sites[0].restart_with_settings(keeps_nothing);
     cluster.sites[0].wait_equal(2, |site| control_records(site, "compaction.allow"));
     cluster.sites[0].wait("it marks them", |site| control_records(site, "retention.mark") > 0);
-    // Long enough for several passes.
-    std::thread::sleep(Duration::from_secs(4));
-    assert_eq!(pruned_blocks(&cluster.sites[0]), 0);
+    throughout(SEVERAL_PASSES, "no header goes", || pruned_blocks(&cluster.sites[0]) == 0);
 }
 
 #[test]
@@ -207,9 +208,7 @@ fn nothing_is_compacted_until_a_member_of_an_earlier_release_is_upgraded_and_agr
     cluster.sites[0].restart_with_settings(&at_once("auto"));
     let keeps_headers = |site: &Site| {
         site.wait_equal(0, |site| site.client().count("*"));
-        // Long enough for several passes.
-        std::thread::sleep(Duration::from_secs(4));
-        assert_eq!(pruned_blocks(site), 0);
+        throughout(SEVERAL_PASSES, "no header goes", || pruned_blocks(site) == 0);
     };
     keeps_headers(&cluster.sites[0]);
 

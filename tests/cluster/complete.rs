@@ -1,17 +1,19 @@
 //! Tests that `complete` is true on a healthy cluster, and that a complete answer holds everything up to its `as_of`.
 
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::sync::mpsc::{Receiver, sync_channel};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::Value;
 use vigil_model::Timestamp;
-use vigil_tests::{Client, Cluster, Site};
+use vigil_tests::{Client, Cluster, Site, eventually, unsettled};
 
 use crate::events;
 use crate::repair::{flip_in_largest_table, noisy};
 
 const BATCH: u64 = 5;
+/// Longer than a complete answer may lag behind a member.
+const BUSY_MS: i64 = 6_000;
 
 fn now() -> Timestamp {
     Timestamp(SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_nanos() as i64)
@@ -29,12 +31,11 @@ fn time(text: &Value) -> Timestamp {
     text.as_str().and_then(|text| text.parse().ok()).unwrap_or_else(|| panic!("not a time: {text}"))
 }
 
-/// Sends batches until `ended` is set, and notes when each was acknowledged.
-fn trickle(client: &Client, ended: &AtomicBool, acknowledged: &Mutex<Vec<Timestamp>>) {
-    while !ended.load(Ordering::Relaxed) {
+/// Sends a batch for each turn, and notes when it was acknowledged.
+fn trickle(client: &Client, turns: Receiver<()>, acknowledged: &Mutex<Vec<Timestamp>>) {
+    for () in turns {
         client.ingest(&events(0..BATCH, "web"));
         acknowledged.lock().expect("no writer panics").push(now());
-        std::thread::sleep(Duration::from_millis(20));
     }
 }
 
@@ -42,24 +43,30 @@ fn trickle(client: &Client, ended: &AtomicBool, acknowledged: &Mutex<Vec<Timesta
 fn a_busy_healthy_cluster_answers_completely_up_to_as_of() {
     let cluster = Cluster::start(3);
     cluster.wait_in_step();
-    let ended = AtomicBool::new(false);
     let acknowledged = Mutex::new(Vec::new());
-    let answers: Vec<Value> = std::thread::scope(|scope| {
-        for client in cluster.sites.iter().map(Site::client) {
-            let ended = &ended;
-            let acknowledged = &acknowledged;
-            scope.spawn(move || trickle(&client, ended, acknowledged));
-        }
-        let ask = |site| {
-            std::thread::sleep(Duration::from_millis(30));
-            count(site)
+    let mut answers: Vec<Value> = Vec::new();
+    std::thread::scope(|scope| {
+        let start_writer = |site: &Site| {
+            let (writer, turns) = sync_channel(1);
+            let (client, acknowledged) = (site.client(), &acknowledged);
+            scope.spawn(move || trickle(&client, turns, acknowledged));
+            writer
         };
-        let answers = cluster.sites.iter().cycle().take(200).map(ask).collect();
-        ended.store(true, Ordering::Relaxed);
-        answers
+        let writers: Vec<_> = cluster.sites.iter().map(start_writer).collect();
+        let end = now().plus_millis(BUSY_MS);
+        eventually("there are many answers, and as_of has kept up", || {
+            for site in &cluster.sites {
+                for writer in &writers {
+                    // A writer that is still busy misses this turn.
+                    let _ = writer.try_send(());
+                }
+                let answer = count(site);
+                assert_eq!(answer["complete"], true, "{answer}");
+                answers.push(answer);
+            }
+            answers.len() >= 200 && answers.last().is_some_and(|answer| time(&answer["as_of"]["time"]) > end)
+        });
     });
-    let incomplete: Vec<&Value> = answers.iter().filter(|answer| answer["complete"] != true).collect();
-    assert!(incomplete.is_empty(), "{} are incomplete, such as {}", incomplete.len(), incomplete[0]);
     let acknowledged = acknowledged.into_inner().expect("no writer panics");
     let mut due = 0;
     for answer in &answers {
@@ -140,7 +147,10 @@ fn a_body_that_is_damaged_at_its_author_keeps_answers_incomplete() {
     cluster.sites[0].start();
     cluster.sites[0].stop();
     flip_in_largest_table(&cluster.sites[0].dir.join("log"));
-    cluster.sites.iter_mut().for_each(Site::start);
+    {
+        let _unsettled = unsettled("the peer never catches up with a body that is lost");
+        cluster.sites.iter_mut().for_each(Site::start);
+    }
     let peer = &cluster.sites[1];
     peer.wait("it has all that it can get", |site| site.peer("site-a").is_some_and(|a| a["state"] == "in step"));
     let answer = query(peer, &[("q", "* | stats count() as n")]);

@@ -1,10 +1,15 @@
 //! Tests placement together with retention, full disks and the loss of holders.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Release, Site, TestClock, dated_events, releases_are_available, run};
+use vigil_tests::{
+    Cluster, Release, Site, TestClock, dated_events, releases_are_available, run, throughout, unsettled,
+};
 
 use crate::edge;
 use crate::remote::failures::{freeze, signal};
+use crate::states::peer_state;
 
 /// From now back to about the year 2001.
 const LONG_AGO_S: i64 = -25 * 365 * 86_400;
@@ -32,10 +37,6 @@ fn copy_states(site: &Site, author: &str) -> Vec<Value> {
     of_author.flat_map(|it| it["holders"].as_array().into_iter().flatten()).map(|it| it["state"].clone()).collect()
 }
 
-fn wait_offline(site: &Site, peer: &str) {
-    site.wait("the member is offline", |site| site.peer(peer).is_some_and(|peer| peer["state"] == "offline"));
-}
-
 /// Takes up most of a small disk, so that a few batches fill the rest.
 fn add_ballast(site: &Site) {
     let ballast = std::fs::File::create(site.dir.join("ballast")).expect("writable");
@@ -57,14 +58,14 @@ pub(crate) fn send_expiring_between_kept(site: &Site, kept_offset_s: i64) {
 
 #[test]
 fn events_that_expire_before_their_neighbours_leave_no_copy_missing() {
-    let cluster = Cluster::with_clock(&TestClock::start(), &["a", "b", "c"].map(|name| (name, EXPIRY)));
+    let clock = TestClock::start();
+    let cluster = Cluster::with_clock(&clock, &["a", "b", "c"].map(|name| (name, EXPIRY)));
     cluster.place("logs", 2);
     let a = &cluster.sites[0];
     send_expiring_between_kept(a, 0);
     a.hurry("they expire on the holder", |_| cluster.running().map(|it| it.records_here("logs")).sum::<u64>() == 24);
     // A lack of the last seconds is never shown.
-    let shown_from = std::time::Instant::now() + std::time::Duration::from_secs(6);
-    a.wait("a lack would show", |_| std::time::Instant::now() > shown_from);
+    clock.advance(Duration::from_secs(6));
     for site in cluster.running() {
         site.wait_equal(vec![json!("complete"); 2], |site| copy_states(site, "a"));
     }
@@ -131,8 +132,8 @@ fn the_last_holder_is_removed_only_with_now_and_its_loss_can_be_accepted() {
     cluster.sites[0].kill();
     cluster.sites[holder].kill();
     let assert_refused = |site: &Site, member: &str| {
-        wait_offline(site, "a");
-        wait_offline(site, &holder_name);
+        site.wait_equal("offline", |site| peer_state(site, "a"));
+        site.wait_equal("offline", |site| peer_state(site, &holder_name));
         let (status, refusal) = site.delete(&format!("/v1/peers/{member}"));
         assert!(status == 409 && refusal.to_string().contains("100 events would be lost"), "{status} {refusal}");
     };
@@ -200,7 +201,7 @@ fn events_that_turn_up_after_their_loss_was_accepted_are_guarded_again() {
     cluster.sites[0].kill();
     cluster.sites[holder].kill();
     let left = &cluster.sites[third];
-    wait_offline(left, "a");
+    left.wait_equal("offline", |site| peer_state(site, "a"));
     let exported = vigil(left, &["export", "--class", "audit", "--file", &later]);
     assert!(String::from_utf8_lossy(&exported.stderr).contains("may lack the latest events of a"), "{exported:?}");
 
@@ -223,7 +224,7 @@ fn the_age_of_the_remover_does_not_excuse_the_loss_of_what_another_member_keeps(
     cluster.sites[1].client().ingest(&dated_events(0..1, "new", 0));
     cluster.sites[0].hurry("the old events expire here", |a| a.records_here("logs") == 1);
     cluster.sites[1].kill();
-    wait_offline(&cluster.sites[0], "b");
+    cluster.sites[0].wait_equal("offline", |site| peer_state(site, "b"));
     let (status, refusal) = cluster.sites[0].delete("/v1/peers/b");
     assert!(status == 409 && refusal.to_string().contains("10 events would be lost"), "{status} {refusal}");
 }
@@ -246,9 +247,7 @@ fn kept_events_whose_holders_are_gone_are_lost_and_not_expired() {
         assert_eq!(left.delete(&format!("/v1/peers/{holder}?now=true")).0, 200);
     }
     // Missing bodies are looked at every three seconds.
-    let judged_by = std::time::Instant::now() + std::time::Duration::from_secs(8);
-    left.wait("it would have given them up", |_| std::time::Instant::now() > judged_by);
-    assert_eq!(count(left)["complete"], false);
+    throughout(Duration::from_secs(8), "the events are not given up", || count(left)["complete"] == false);
 
     let back_up = || run(&["backup", "--cluster", "--url", &left.node().url]).status.code();
     assert_eq!(back_up(), Some(6));
@@ -264,6 +263,7 @@ fn copies_move_from_a_full_holder_to_an_empty_member() {
     let empty = 3 - small;
     let settings = format!("storage: {{max_disk: {}}}\nindex: {{memory: 16MiB}}", edge::MAX);
     cluster.sites[small].restart_with_settings(&settings);
+    let _unsettled = unsettled("the full holder cannot catch up");
     add_ballast(&cluster.sites[small]);
     // Meanwhile the copies have nowhere to go.
     cluster.sites[empty].stop();
@@ -277,7 +277,12 @@ fn copies_move_from_a_full_holder_to_an_empty_member() {
 
     cluster.sites[empty].start();
     let [a, small, empty] = [0, small, empty].map(|index| &cluster.sites[index]);
-    a.hurry("the copies are assigned anew", |a| a.holders("logs", "a") == ["a".to_owned(), name(empty)]);
+    let new_holder = name(empty);
+    a.hurry("the copies are assigned anew", |a| {
+        // A clock that outruns the messages makes members look offline.
+        a.wait("it hears from the empty member", |a| peer_state(a, &new_holder) != "offline");
+        a.holders("logs", "a") == ["a", &new_holder]
+    });
     empty.wait("they arrive", |empty| empty.records_here("logs") >= sent);
     small.wait("it takes its own events again", |small| !refuses(small) && small.records_here("logs") < edge::BATCH);
 }

@@ -1,9 +1,10 @@
 //! Tests of a rebuild that has to cut a log at a lost header: the readable events after it are never given up.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use serde_json::json;
-use vigil_tests::{Cluster, NodeOptions, NodeProcess, Site, run};
+use vigil_tests::{Cluster, NodeOptions, NodeProcess, Site, run, throughout, unsettled};
 
 use crate::damaged_files::{
     Spot, assert_sound, command, erase, files_of, flip, get, ingest, rebuild_stopped, stop_flushed,
@@ -103,12 +104,12 @@ fn an_erasure_is_not_done_while_the_damaged_store_may_hold_its_events() {
     peer.wait("the peer has erased it", |site| receipts(site) >= 1);
     peer.wait("the request has arrived", |site| site.peer("site-b").is_some_and(|it| it["state"] == "in step"));
     // Nothing signals a receipt that is withheld. One that is not takes a fraction of this.
-    std::thread::sleep(std::time::Duration::from_secs(3));
-    assert_eq!(receipts(peer), 1);
+    throughout(Duration::from_secs(3), "the recovering member writes no receipt", || receipts(peer) == 1);
 
     recovering.stop();
     let accepted = run(&["rebuild", "--accept-loss", "--data-dir", dir.to_str().expect("a plain path")]);
     assert!(String::from_utf8_lossy(&accepted.stderr).contains("saved "), "{accepted:?}");
+    let _unsettled = unsettled("the peer cannot catch up with bodies that their author has lost");
     cluster.sites[1].start();
     cluster.sites[0].wait("both have erased it", |site| receipts(site) == 2);
 }

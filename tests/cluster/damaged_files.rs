@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Output;
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, NodeOptions, NodeProcess, Site, files_with, run};
+use vigil_tests::{Cluster, NodeOptions, NodeProcess, Site, eventually, files_with, run, unsettled};
 
 use crate::repair::noisy;
 
@@ -241,10 +241,9 @@ fn a_rebuilt_node_serves_nothing_until_it_has_its_revocations_back() {
         ..NodeOptions::default()
     };
     let node = NodeProcess::spawn(&founder.dir, &options);
-    for _ in (0..6_000).take_while(|_| query(node.client(), "") == 0) {
-        std::thread::sleep(std::time::Duration::from_millis(20));
-    }
+    eventually("the founder answers", || query(node.client(), "") != 0);
     assert_eq!([query(node.client(), ""), query(node.client(), &admin)], [503, 503]);
+    let _unsettled = unsettled("the founder is asked while it recovers");
     cluster.sites[1].start();
     cluster.sites[1].wait("the founder serves", |_| {
         let statuses = [query(node.client(), &reader), query(node.client(), "")];

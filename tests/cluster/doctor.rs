@@ -1,6 +1,6 @@
 //! Tests that `vigil doctor` tells a member that is not known yet from one that was removed.
 
-use vigil_tests::{Cluster, run};
+use vigil_tests::{Cluster, run, unsettled};
 
 #[test]
 fn a_member_that_a_peer_does_not_know_yet_is_not_told_to_start_anew() {
@@ -14,6 +14,7 @@ fn a_member_that_a_peer_does_not_know_yet_is_not_told_to_start_anew() {
     cluster.sites[2].wait("it knows the stopped member", |site| site.peer("site-b").is_some());
     cluster.wait_same_headers();
     cluster.sites[0].stop();
+    let _unsettled = unsettled("the member cannot learn of the newcomer");
     cluster.sites[1].start();
 
     let newcomer = &cluster.sites[2];

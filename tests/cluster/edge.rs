@@ -1,10 +1,9 @@
 //! Tests of an edge node with a small disk: it drops what other nodes hold, and never the only copy.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use vigil_tests::{Client, Cluster};
+use vigil_tests::{Client, Cluster, eventually};
 
 /// `storage.max_disk` of the edge node.
 pub(crate) const MAX: u64 = 64 << 20;
@@ -32,16 +31,16 @@ fn batch(first: u64) -> String {
 pub(crate) fn send(client: &Client, first: u64) -> bool {
     let key = format!("batch-{first}");
     let headers = [("content-type", "application/x-ndjson"), ("idempotency-key", key.as_str())];
-    loop {
-        let body = batch(first);
+    let body = batch(first);
+    eventually("the node is not busy", || {
         let answer = client.post("/v1/ingest", &headers, body.as_bytes()).expect("the node is reachable");
         match answer.status {
-            200 => return true,
-            429 => std::thread::sleep(Duration::from_millis(200)),
-            507 => return false,
+            200 => Ok(true),
+            507 => Ok(false),
+            429 => Err(answer.text),
             other => panic!("{other}: {}", answer.text),
         }
-    }
+    })
 }
 
 /// Sends up to `most` batches until one is refused for lack of space. Returns how many were accepted.
@@ -51,14 +50,6 @@ fn fill(client: &Client, first: u64, most: u64) -> u64 {
 
 fn used(dir: &Path) -> u64 {
     vigil_tests::dir_size(dir)
-}
-
-fn wait(what: &str, so: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !so() {
-        assert!(begun.elapsed() < Duration::from_secs(120), "not within two minutes: {what}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
 }
 
 /// Returns the count of a query and the number of events reported as dropped here, or `None` if none are reported.
@@ -81,9 +72,6 @@ fn an_edge_node_drops_only_what_a_peer_holds() {
     cluster.add("edge", &["--profile", "edge", "--config", &config]).start();
     let ticket = cluster.sites[0].invite();
     cluster.sites[1].join_by(&ticket);
-    // The edge node never holds the other node's events, so `wait_in_step` would wait forever.
-    cluster.sites[0]
-        .wait("the edge node is linked", |site| site.peer("edge").is_some_and(|peer| peer["state"] != "offline"));
     let edge = cluster.sites[1].client();
     let dir = cluster.sites[1].dir.clone();
 
@@ -91,16 +79,16 @@ fn an_edge_node_drops_only_what_a_peer_holds() {
     let mut taken = 0;
     let mut most = 0;
     while taken < 200 {
-        wait("room", || send(&edge, taken * BATCH));
+        eventually("room", || send(&edge, taken * BATCH));
         taken += 1;
         most = most.max(used(&dir));
     }
     // The limit is soft (docs/operations/cluster.md).
     assert!(most < MAX / 2 * 3, "{most} bytes of {MAX}");
     let full = cluster.sites[0].client();
-    wait("all is on the full node", || full.count("host:edge") == taken * BATCH);
-    wait("the disk falls", || used(&dir) < MAX / 10 * 9);
-    wait("the answer says what was dropped", || {
+    eventually("all is on the full node", || full.count("host:edge") == taken * BATCH);
+    eventually("the disk falls", || used(&dir) < MAX / 10 * 9);
+    eventually("the answer says what was dropped", || {
         here_and_dropped(&edge).is_some_and(|(here, dropped)| {
             assert!(dropped > 0 && here > 0, "{here} are here, {dropped} were dropped");
             here + dropped == taken * BATCH
@@ -118,7 +106,7 @@ fn an_edge_node_drops_only_what_a_peer_holds() {
 
     // It resumes by itself.
     cluster.sites[0].start();
-    wait("room again", || send(&edge, taken * BATCH));
+    eventually("room again", || send(&edge, taken * BATCH));
     taken += 1;
     // Nothing is lost, and nothing is there twice.
     cluster.sites[0].wait_equal(taken * BATCH, |full| full.client().count("host:edge"));

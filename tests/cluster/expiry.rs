@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use vigil_tests::{Cluster, Site, TestClock};
 
 use crate::copies::{COUNT, EXPIRY, send_expiring_between_kept};
+use crate::states::peer_state;
 
 /// The number of events that [`send_expiring_between_kept`] leaves.
 const KEPT: u64 = 12;
@@ -55,7 +56,7 @@ fn a_new_member_does_not_wait_for_the_objects_of_a_removed_author() {
 
     cluster.join_with_settings("new", &settings);
     cluster.wait_same_headers();
-    cluster.sites[1].wait_equal("in step", |new| new.peer("a").unwrap_or_default()["state"].clone());
+    cluster.sites[1].wait_equal("in step", |new| peer_state(new, "a"));
     cluster.running().for_each(|site| assert_eq!(whole_count(site), KEPT));
 }
 

@@ -5,7 +5,9 @@ use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::symlink;
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Site, dated_events, free_port, run};
+use vigil_tests::{Cluster, Site, dated_events, eventually, free_port, run};
+
+use crate::states::has_warning;
 
 /// Runs a command, expects this exit code, and returns what it prints.
 #[track_caller]
@@ -31,15 +33,10 @@ fn has_source(site: &Site, name: &str) -> bool {
     get(site, "/v1/status")["ingest"]["sources"].as_array().expect("a list").iter().any(|source| source["name"] == name)
 }
 
-fn wait_for_warning(site: &Site, part: &str) {
-    site.wait(part, |site| get(site, "/v1/status")["warnings"].to_string().contains(part));
-}
-
-/// Waits until the full members reach `shop-1`. Until then, they leave it only a short turn.
-fn wait_for_first_shop(cluster: &Cluster) {
-    for site in cluster.sites[..4].iter().filter(|site| site.runs()) {
-        site.wait("it reaches shop-1", |site| get(site, "/v1/fleet")["nodes"][1]["health"] != "unreachable");
-    }
+/// Whether the full members reach `shop-1`. Until then, they leave it only a short turn.
+fn all_reach_first_shop(cluster: &Cluster) -> bool {
+    let mut full_members = cluster.sites[..4].iter().filter(|site| site.runs());
+    full_members.all(|site| get(site, "/v1/fleet")["nodes"][1]["health"] != "unreachable")
 }
 
 fn syslog(name: &str, port: u16) -> String {
@@ -54,7 +51,7 @@ fn five_nodes_take_up_a_source_roll_back_a_busy_port_and_catch_up() {
     cluster.sites[3].stop();
     let for_shops = |sources: &str| format!("nodes: {{labels: {{kind: shop}}}}\nsources: {{{sources}}}");
 
-    wait_for_first_shop(&cluster);
+    eventually("shop-1 is reached", || all_reach_first_shop(&cluster));
     // The nodes share one host, so each takes a port of its own choice.
     set(&cluster.sites[0], &for_shops(&syslog("tills", 0)), 0);
     for shop in [1, 2, 4] {
@@ -82,7 +79,7 @@ fn five_nodes_take_up_a_source_roll_back_a_busy_port_and_catch_up() {
     assert_eq!(get(hq, "/v1/fleet")["rollouts"][0]["failed"], json!(["shop-1"]));
 
     // It works on the first node, which thereby takes the port from the others. They keep what they had.
-    wait_for_first_shop(&cluster);
+    eventually("shop-1 is reached", || all_reach_first_shop(&cluster));
     vigil(hq, &["fleet", "retry", "shops"], 1);
     hq.wait("three shops fail", |hq| get(hq, "/v1/fleet")["rollouts"][0]["failed"][2].is_string());
     TcpStream::connect(("127.0.0.1", port)).unwrap().write_all(b"<13>Jan  5 10:00:00 door app: opened\n").unwrap();
@@ -121,7 +118,9 @@ fn the_own_file_decides_what_is_read_and_a_lost_port_stops_nothing_else() {
     site.restart_with_settings(&format!("fleet: {{directories: ['{}']}}", logs.display()));
     vigil(site, &["fleet", "retry", "shops"], 0);
     site.wait("the file is read", |site| site.client().count("public") == 1);
-    wait_for_warning(site, "link.log: this node's `fleet.directories` exclude it");
+    site.wait("it names the excluded link", |site| {
+        has_warning(site, "link.log: this node's `fleet.directories` exclude it")
+    });
 
     site.stop();
     let _busy = TcpListener::bind(("127.0.0.1", port)).unwrap();
@@ -132,11 +131,11 @@ fn the_own_file_decides_what_is_read_and_a_lost_port_stops_nothing_else() {
         stored.contains("order of") && !["anna@", "tulip", "private"].iter().any(|it| stored.contains(it)),
         "{stored}"
     );
-    wait_for_warning(site, "runs without `tills`");
+    site.wait("it names the source whose port is busy", |site| has_warning(site, "runs without `tills`"));
     assert!(has_source(site, "file"));
 
     site.write_settings(&format!("sources: {{{}}}", syslog("tills", 0)));
-    wait_for_warning(site, "runs without `file`");
+    site.wait("it names the source that is no longer allowed", |site| has_warning(site, "runs without `file`"));
     assert!(vigil(site, &["fleet"], 0).contains("its own file overrides sources.tills"));
     site.write_settings("fleet: {enabled: false}");
     site.wait("it opts out", |site| get(site, "/v1/fleet")["nodes"][0]["settings"] == json!([]));

@@ -3,12 +3,10 @@
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use vigil_tests::Cluster;
+use vigil_tests::{Cluster, accepted, eventually};
 
 /// Longer than a node waits before it restates a record that did not get through.
 const QUIET: Duration = Duration::from_secs(12);
-/// Timeout for a cluster to become idle.
-const TIME_LIMIT: Duration = Duration::from_secs(60);
 
 /// Node names, each with the seed of a key that starts with that name.
 const NODES: [(&str, u8); 3] = [("a", 58), ("b", 12), ("c", 8)];
@@ -38,19 +36,17 @@ fn nodes_named_by_their_key_prefix_become_idle() {
         cluster.sites[n].join_by(&ticket);
     }
     cluster.wait_in_step();
-    let begun = Instant::now();
-    let mut since = Instant::now();
+    let mut written_at = Instant::now();
     let mut before = written(&cluster);
     assert!(before.iter().all(|(blocks, control)| blocks.as_u64() > Some(0) && control.as_u64() > Some(0)));
-    while since.elapsed() < QUIET {
-        assert!(begun.elapsed() < TIME_LIMIT, "it still writes: {before:?}\n{}", cluster.printed());
-        std::thread::sleep(Duration::from_millis(500));
+    eventually("the cluster has stopped writing", || {
         let now = written(&cluster);
         if now != before {
-            since = Instant::now();
-            before = now;
+            written_at = Instant::now();
+            before.clone_from(&now);
         }
-    }
+        accepted(now, |_| written_at.elapsed() >= QUIET)
+    });
     // A node that kept renaming itself would do so less and less often.
     let renames = [("q", "control.kind:=\"member.rename\" | stats count() as n"), ("class", "control")];
     let renames = cluster.sites[0].client().get("/v1/query", &renames).expect("reachable").json();

@@ -1,8 +1,9 @@
 //! Tests of joining three nodes with two tickets: what is written on one can be read on all.
 
-use vigil_tests::{Cluster, Site, dated_events};
+use vigil_tests::{Cluster, Site, dated_events, unsettled};
 
 use crate::events;
+use crate::states::{first_erasure, first_erasure_state};
 
 #[test]
 fn what_one_node_accepts_every_node_answers() {
@@ -52,7 +53,10 @@ fn a_node_whose_admission_is_lost_joins_again_with_all_it_wrote() {
     let done = vigil_tests::run(&["restore", &backups, "--data-dir", &restored.to_string_lossy()]);
     assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
     cluster.sites[0].dir = restored;
-    cluster.sites[0].start();
+    {
+        let _unsettled = unsettled("the restored member does not know the other one");
+        cluster.sites[0].start();
+    }
 
     let a = &cluster.sites[0];
     let b = &cluster.sites[1];
@@ -87,10 +91,12 @@ fn a_node_without_a_ticket_waits_for_approval() {
 #[test]
 fn a_node_that_has_just_joined_or_left_stops_on_a_signal() {
     let mut cluster = Cluster::apart(2, &[]);
+    let cluster_id = |site: &Site| site.cluster().map(|found| found["cluster"].clone());
+    let own_cluster = cluster_id(&cluster.sites[1]);
     let ticket = cluster.sites[0].invite();
     let (status, joined) = cluster.sites[1].join(&ticket);
     assert_eq!(status, 200, "{joined}");
-    std::thread::sleep(std::time::Duration::from_millis(300));
+    cluster.sites[1].wait("its restart has begun", |site| cluster_id(site) != own_cluster);
     cluster.sites[1].stop();
     cluster.sites[1].start();
     cluster.sites[1].wait("it is a member", |site| {
@@ -98,7 +104,7 @@ fn a_node_that_has_just_joined_or_left_stops_on_a_signal() {
     });
     let (status, left) = cluster.sites[1].post("/v1/leave", "{}");
     assert_eq!(status, 200, "{left}");
-    std::thread::sleep(std::time::Duration::from_millis(300));
+    cluster.sites[1].wait("its restart has begun", |site| cluster_id(site).as_ref() != Some(&joined["cluster"]));
     cluster.sites[1].stop();
 }
 
@@ -133,8 +139,7 @@ fn an_erasure_from_before_a_join_stops_no_replication_and_takes_no_events_of_the
     let [founder, joiner] = &cluster.sites[..] else { panic!("two sites") };
     founder.client().ingest(&events(0..20, "founder"));
     joiner.client().ingest(&events(0..20, "joiner"));
-    let erasures = |site: &Site| site.client().get("/v1/privacy/erasures", &[]).expect("reachable").json();
-    let is_done = |site: &Site| erasures(site)["erasures"][0]["state"] == "done";
+    let is_done = |site: &Site| first_erasure_state(site) == "done";
     let (_, started) = joiner.post("/v1/privacy/erase", r#"{"where": "n:=5", "reason": "request 17"}"#);
     assert!(started["late_until"].is_string(), "{started}");
     joiner.wait("the erasure is done", is_done);
@@ -142,9 +147,8 @@ fn an_erasure_from_before_a_join_stops_no_replication_and_takes_no_events_of_the
     joiner.join_by(&founder.invite());
     founder.wait_equal(19, |site| site.client().count("host:joiner"));
     joiner.wait("both have confirmed it", is_done);
-    let listed = erasures(joiner);
-    let repeated = &listed["erasures"][0];
-    assert!(repeated["request"] == started["request"] && repeated["late_until"].is_null(), "{listed}");
+    let repeated = first_erasure(joiner);
+    assert!(repeated["request"] == started["request"] && repeated["late_until"].is_null(), "{repeated}");
     assert_eq!(founder.client().count("host:founder"), 20);
 }
 

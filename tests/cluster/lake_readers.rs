@@ -8,6 +8,8 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use vigil_tests::{Cluster, Release, Site, TestClock, files_with, releases_are_available};
 
+use crate::states::first_erasure_state;
+
 const WHO: &str = "qzvakbwxjyct";
 const HOUR: Duration = Duration::from_secs(60 * 60);
 
@@ -83,8 +85,7 @@ fn merged_files_stay_for_an_hour_unless_an_erasure_comes() {
     assert_eq!(files_with(&table.join("_merged"), WHO).len(), 2);
     let order = json!({"where": format!("user:{WHO}"), "classes": ["logs"], "reason": "request 17", "no_late": true});
     assert_eq!(site.post("/v1/privacy/erase", &order.to_string()).0, 200);
-    let state = |site: &Site| site.client().get("/v1/privacy/erasures", &[]).expect("reachable").json();
-    site.wait_for("the erasure is done", state, |state| state["erasures"][0]["state"] == "done");
+    site.wait_equal("done", first_erasure_state);
     assert_eq!(files_with(&table, WHO), [] as [PathBuf; 0]);
 }
 

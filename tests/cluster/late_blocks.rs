@@ -1,9 +1,10 @@
 //! Tests of the events that a removed member had sent to others than its remover, and of what it takes afterwards.
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Release, Site, files_with, releases_are_available, run};
+use vigil_tests::{Cluster, Release, Site, files_with, releases_are_available, run, unsettled};
 
 use crate::events;
+use crate::states::first_erasure;
 
 const EVENTS: u64 = 100;
 const A: usize = 0;
@@ -35,13 +36,15 @@ fn remove_c(cluster: &Cluster, options: &[&str]) -> String {
     said
 }
 
+/// Starts a site, and returns while the members may still lack each other's blocks.
+fn start_unsettled(site: &mut Site) {
+    let _unsettled = unsettled("an answer must not call itself complete before the late events count");
+    site.start();
+}
+
 /// Returns the number of site-c's events in the first answer that calls itself complete.
 fn complete_count(site: &Site) -> Value {
     site.whole_answer("/v1/query", &[("q", "host:c | stats count() as n")])["rows"][0]["n"].clone()
-}
-
-fn get(site: &Site, path: &str) -> Value {
-    site.client().get(path, &[]).expect("reachable").json()
 }
 
 fn control_records(site: &Site, filter: &str) -> usize {
@@ -54,9 +57,9 @@ fn erase(site: &Site, filter: &str) {
     assert_eq!(status, 200, "{answer}");
 }
 
-fn wait_erased(site: &Site, events: u64) {
-    let erasure = |site: &Site| get(site, "/v1/privacy/erasures")["erasures"][0].clone();
-    let done = site.wait_for("the erasure is done", erasure, |erasure| erasure["state"] == "done");
+#[track_caller]
+fn assert_erased(site: &Site, events: u64) {
+    let done = site.wait_for("the erasure is done", first_erasure, |erasure| erasure["state"] == "done");
     assert_eq!(done["events"], events, "{done}");
 }
 
@@ -68,7 +71,7 @@ fn events_that_another_member_holds_outlast_the_removal_but_changes_do_not() {
         assert_eq!(cluster.sites[C].post("/v1/peers/site-b/rename", r#"{"name":"renamed"}"#).0, 200);
     });
     remove_c(&cluster, &[]);
-    cluster.sites[B].start();
+    start_unsettled(&mut cluster.sites[B]);
     assert_eq!(complete_count(&cluster.sites[A]), EVENTS);
     cluster.wait_in_step();
     assert!(cluster.running().all(|site| site.peer("site-b").is_some()), "the new name is void");
@@ -76,7 +79,7 @@ fn events_that_another_member_holds_outlast_the_removal_but_changes_do_not() {
     cluster.sites[A].stop();
     cluster.sites[A].start();
     erase(&cluster.sites[A], "host:c");
-    wait_erased(&cluster.sites[A], EVENTS);
+    assert_erased(&cluster.sites[A], EVENTS);
     cluster.running().for_each(|site| assert_eq!(complete_count(site), 0));
 }
 
@@ -84,11 +87,12 @@ fn events_that_another_member_holds_outlast_the_removal_but_changes_do_not() {
 fn kept_events_outlast_the_member_that_had_them_and_reach_a_new_one() {
     let mut cluster = with_late_events(Cluster::start(3));
     remove_c(&cluster, &["--now"]);
-    cluster.sites[B].start();
+    start_unsettled(&mut cluster.sites[B]);
     assert_eq!(complete_count(&cluster.sites[A]), EVENTS);
     cluster.sites[B].kill();
     assert_eq!(cluster.sites[A].delete("/v1/peers/site-b?now=true").0, 200);
     cluster.add("site-d", &[]).start();
+    let _unsettled = unsettled("the new member is asked while it catches up");
     cluster.sites[3].join_by(&cluster.sites[A].invite());
     assert_eq!(complete_count(&cluster.sites[3]), EVENTS);
 }
@@ -99,7 +103,7 @@ fn an_erasure_made_before_the_holder_returns_reaches_the_kept_events() {
     remove_c(&cluster, &["--now"]);
     erase(&cluster.sites[A], "host:c");
     cluster.sites[B].start();
-    wait_erased(&cluster.sites[A], EVENTS);
+    assert_erased(&cluster.sites[A], EVENTS);
     cluster.running().for_each(|site| assert_eq!(complete_count(site), 0));
 }
 
@@ -108,13 +112,13 @@ fn late_events_of_a_stolen_key_are_hidden_everywhere_and_can_be_erased() {
     let mut cluster = with_late_events(Cluster::start(3));
     let said = remove_c(&cluster, &["--stolen"]);
     assert!(said.contains("hidden on every member"), "{said}");
-    cluster.sites[B].start();
+    start_unsettled(&mut cluster.sites[B]);
     assert_eq!(complete_count(&cluster.sites[A]), 0);
     cluster.wait_in_step();
     assert_eq!(complete_count(&cluster.sites[B]), 0);
 
     erase(&cluster.sites[A], "host:c");
-    wait_erased(&cluster.sites[A], EVENTS);
+    assert_erased(&cluster.sites[A], EVENTS);
     assert_eq!(files_with(&cluster.sites[B].dir, "request 77 took"), Vec::<std::path::PathBuf>::new());
 }
 
@@ -122,7 +126,7 @@ fn late_events_of_a_stolen_key_are_hidden_everywhere_and_can_be_erased() {
 fn a_key_can_be_marked_as_stolen_after_its_removal() {
     let mut cluster = with_late_events(Cluster::start(3));
     remove_c(&cluster, &["--now"]);
-    cluster.sites[B].start();
+    start_unsettled(&mut cluster.sites[B]);
     assert_eq!(complete_count(&cluster.sites[A]), EVENTS);
     let row = cluster.sites[A].whole_answer("/v1/query", &[("q", "host:c")])["rows"][0].clone();
     let path = format!("/v1/events/{}", row["_id"].as_str().expect("an id"));
@@ -155,14 +159,24 @@ fn late_events_of_a_stolen_key_leave_no_incident() {
 }
 
 #[test]
-fn a_removal_by_an_earlier_release_converges_with_the_upgrade() {
-    if !releases_are_available() {
-        return;
+fn a_removal_by_a_release_without_late_blocks_converges_with_the_upgrade() {
+    if releases_are_available() {
+        upgrade_after_a_removal_by(Release::Format8);
     }
+}
+
+#[test]
+fn a_removal_by_the_last_release_converges_with_the_upgrade() {
+    if releases_are_available() {
+        upgrade_after_a_removal_by(Release::LAST);
+    }
+}
+
+fn upgrade_after_a_removal_by(release: Release) {
     let mut cluster = Cluster::apart(0, &[]);
     for name in ["site-a", "site-b", "site-c"] {
         let site = cluster.add(name, &[]);
-        site.use_program(Release::Format8.program());
+        site.use_program(release.program());
         site.start();
     }
     cluster.sites[B].join_by(&cluster.sites[A].invite());
@@ -170,17 +184,20 @@ fn a_removal_by_an_earlier_release_converges_with_the_upgrade() {
     let mut cluster = with_late_events(cluster);
     remove_c(&cluster, &["--now"]);
 
-    // The release goes on replicating with a member that counts more than it does.
+    // The release goes on replicating with a member that counts more than its removal did.
     cluster.sites[B].use_program(vigil_tests::vigil_bin());
     cluster.sites[B].start();
-    cluster.sites[B].wait_equal(1, |site| control_records(site, r#"control.kind:="member.stored""#));
+    let statements = |site: &Site| control_records(site, r#"control.kind:="member.stored""#);
+    // A release that knows late blocks may state that it holds them too.
+    let stating_members = if release == Release::Format8 { 1..=1 } else { 1..=2 };
+    cluster.sites[B].wait_for("it states what it holds", statements, |count| stating_members.contains(count));
     cluster.sites[B].client().ingest(&events(0..5, "b"));
     cluster.sites[A].wait_equal(5, |site| site.client().count("host:b"));
     assert_eq!(complete_count(&cluster.sites[B]), EVENTS);
 
     cluster.sites[A].stop();
     cluster.sites[A].use_program(vigil_tests::vigil_bin());
-    cluster.sites[A].start();
+    start_unsettled(&mut cluster.sites[A]);
     assert_eq!(complete_count(&cluster.sites[A]), EVENTS);
     cluster.wait_in_step();
 }
@@ -233,6 +250,7 @@ fn holes_that_no_valid_erasure_explains_are_reported_until_one_does() {
         cluster.sites[B].wait_equal(2, receipts);
     });
     remove_c(&cluster, &["--stolen"]);
+    let _unsettled = unsettled("site-a refuses the bodies with holes, and so stays behind");
     cluster.sites[B].start();
     let site = &cluster.sites[A];
     site.wait_for("doctor warns", |site| site.doctor("peers"), |it| it.to_string().contains("no valid erasure names"));

@@ -39,17 +39,10 @@ mod retention;
 mod retries;
 mod schedules;
 mod shared_secret;
+mod states;
 mod thin_links;
 mod tickets;
 mod unequal;
-
-/// Waits until a site refuses to be ready because it waits to join, for a reason that contains `reason`.
-fn wait_refusing(site: &vigil_tests::Site, reason: &str) {
-    site.wait(reason, |site| {
-        let answer = site.client().get("/readyz", &[]);
-        answer.is_ok_and(|it| it.status == 503 && it.text.contains("waiting_to_join") && it.text.contains(reason))
-    });
-}
 
 /// Returns numbered events, one per line.
 fn events(numbers: std::ops::Range<u64>, host: &str) -> String {

@@ -3,10 +3,11 @@
 use std::path::PathBuf;
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, NodeOptions, Site, files_with, run};
+use vigil_tests::{Cluster, NodeOptions, Site, files_with, run, unsettled};
 
 use crate::archive::{export, imported};
 use crate::events;
+use crate::states::first_erasure_state;
 
 const ROUNDS: u64 = 3;
 /// Events of a round: 20 requests of 5, then one of 1,500.
@@ -40,7 +41,8 @@ fn start_merging(site: &mut Site) {
     site.start();
 }
 
-fn wait_packed(site: &Site) {
+/// Merging must come to an end, with all small bodies in packs.
+fn assert_packed(site: &Site) {
     site.node().wait_merged();
     site.node().wait_indexed();
     assert_eq!(rows_outside_columns(site), 0, "the small bodies are in packs");
@@ -56,7 +58,7 @@ fn fill_and_merge(site: &mut Site) -> Answers {
     fill(site);
     let before = answers(site);
     start_merging(site);
-    wait_packed(site);
+    assert_packed(site);
     before
 }
 
@@ -97,11 +99,12 @@ fn answers_and_proofs_survive_merging_and_crashes() {
     let site = &mut cluster.sites[0];
     fill(site);
     let before = answers(site);
+    let _unsettled = unsettled("it is queried and killed while it merges");
     start_merging(site);
     assert_answers(site, &before, "while merging");
     site.kill();
     site.start();
-    wait_packed(site);
+    assert_packed(site);
     assert_answers(site, &before, "after merging");
 
     site.kill();
@@ -112,7 +115,7 @@ fn answers_and_proofs_survive_merging_and_crashes() {
     site.kill();
     std::fs::remove_dir_all(site.dir.join("index")).expect("the index is there");
     site.start();
-    wait_packed(site);
+    assert_packed(site);
     assert_answers(site, &before, "from an index that was built from packs");
 }
 
@@ -127,9 +130,7 @@ fn an_erasure_inside_a_pack_removes_its_events_and_no_others() {
     let wanted = json!({ "where": format!("host:{SECRET_HOST}"), "reason": "request 17", "no_late": true });
     let (status, answer) = site.post("/v1/privacy/erase", &wanted.to_string());
     assert_eq!((status, answer["events"].as_u64()), (200, Some(10 * ROUNDS)), "{answer}");
-    site.wait("the erasure is done", |site| {
-        site.client().get("/v1/privacy/erasures", &[]).expect("reachable").json()["erasures"][0]["state"] == "done"
-    });
+    site.wait_equal("done", first_erasure_state);
     assert_eq!(files_with(&site.dir, SECRET_HOST), Vec::<PathBuf>::new());
     assert!(site.client().rows("*") == others);
 

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use vigil_model::Timestamp;
 use vigil_tests::remote_write::Series;
 use vigil_tests::spans::Span;
-use vigil_tests::{Cluster, Receiver, Site, TestClock, WebServer};
+use vigil_tests::{Cluster, Receiver, Site, TestClock, WebServer, input, settle};
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 const DAYS: u64 = 90;
@@ -20,7 +20,7 @@ const ALARM_DAYS: [u64; 4] = [2, 35, 48, 88];
 /// Those who take weekly turns on call.
 const PEOPLE: [&str; 2] = ["ana", "ben"];
 const LOGIN: &str = r#"{"name": "ada", "password": "plum tractor window"}"#;
-const PLUGIN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../ingest/plugins/tests/unruly.py");
+const PLUGIN: &str = "../ingest/plugins/tests/unruly.py";
 
 const RULE: &str = "\
 title: Break-in
@@ -70,7 +70,7 @@ impl Outside {
             "storage": {"encryption": {"key_file": format!("{place}/key")}},
             "retention": {"logs": age, "metrics": age, "traces": age, "audit": age},
             "fleet": {"labels": {"kind": "shop"}},
-            "plugins": {"stamp": {"kind": "transform", "command": ["python3", PLUGIN], "timeout": "5m"}},
+            "plugins": {"stamp": {"kind": "transform", "command": ["python3", input(PLUGIN)], "timeout": "5m"}},
             "pipeline": [{"plugin": "stamp"}],
             "sources": {"machine": {"input": "host", "collect": ["metrics"], "instance": site}},
             "archive": {"to": format!("file://{place}/cold"), "after": "7d", "keep_local": "14d", "query": "always"},
@@ -219,9 +219,9 @@ fn a_cluster_keeps_its_promises_for_ninety_days() {
             site.wait("it is forwarded", |_| outside.collector.got().len() > earlier);
             site.wait("the run ends", |site| !succeeded_runs(site).is_subset(&earlier_runs));
             raise_flood(site, &outside.phones[(day / 7 % 2) as usize]);
+            // A delivery that is still under way at the next jump would count as failed, and be repeated.
+            settle();
         }
-        // Time for the upkeep of this day.
-        std::thread::sleep(Duration::from_millis(250));
         cluster.wait_same_headers();
     }
 

@@ -5,7 +5,7 @@ use vigil_tests::remote_write::{Series, now_millis};
 use vigil_tests::{Cluster, Site, TestClock, dated_events};
 
 use crate::edge;
-use crate::removal::wait_until_paused;
+use crate::states::{first_erasure_state, is_paused};
 
 const DAY: i64 = 86_400;
 /// Events that each site takes in.
@@ -28,7 +28,8 @@ fn count(site: &Site) -> Value {
 }
 
 /// Call it once the events are in place: the first answer that admits no gap must then be right.
-fn wait_complete(site: &Site, events: u64) {
+#[track_caller]
+fn assert_complete(site: &Site, events: u64) {
     // Queries see a body a moment after the store has it.
     site.node().wait_indexed();
     let answer = site.whole_answer("/v1/query", &[("q", "case:* | stats count() as n")]);
@@ -73,11 +74,11 @@ fn five_members_with_two_copies_each_hold_two_fifths_and_restore_them_after_a_re
     // What a member dropped comes back, and is found once, also by an index that is built anew.
     assert_eq!(cluster.sites[1].delete("/v1/placement/logs").0, 200);
     cluster.wait_records("logs", 4 * (5 * EACH + 2));
-    cluster.running().for_each(|site| wait_complete(site, 5 * EACH));
+    cluster.running().for_each(|site| assert_complete(site, 5 * EACH));
     cluster.sites[2].stop();
     std::fs::remove_dir_all(cluster.sites[2].dir.join("index")).expect("an index");
     cluster.sites[2].start();
-    wait_complete(&cluster.sites[2], 5 * EACH);
+    assert_complete(&cluster.sites[2], 5 * EACH);
     let verified = vigil_tests::run(&["audit", "verify", "--url", &cluster.sites[2].node().url]);
     assert!(verified.status.success(), "{verified:?}");
 }
@@ -110,7 +111,7 @@ fn every_member_answers_like_a_full_replica_until_both_holders_are_down() {
     };
     cluster.place("logs", 2);
     assert_eq!(cluster.wait_records("logs", 2 * 5 * EACH), [2 * EACH; 5]);
-    cluster.running().for_each(|site| wait_complete(site, 5 * EACH));
+    cluster.running().for_each(|site| assert_complete(site, 5 * EACH));
     assert_same(&cluster);
 
     let [_, second] = &cluster.sites[0].holders("logs", "site-e")[..] else { panic!("two holders") };
@@ -147,8 +148,7 @@ fn a_silent_holder_gets_a_stand_in_and_too_few_copies_raise_an_incident() {
     let erase = json!({"where": "n:=7", "reason": "asked for", "no_late": true});
     let (status, request) = cluster.sites[0].post("/v1/privacy/erase", &erase.to_string());
     assert!(status < 300, "{request}");
-    cluster.sites[0]
-        .wait("it is done", |site| get(site, "/v1/privacy/erasures", &[])["erasures"][0]["state"] == "done");
+    cluster.sites[0].wait_equal("done", first_erasure_state);
     let events = 3 * (EACH - 1);
     cluster.wait_records("logs", 2 * events);
 
@@ -201,7 +201,7 @@ fn small_members_drop_old_events_of_others_but_never_on_the_strength_of_each_oth
 
     cluster.sites[0].restart_with_settings("");
     cluster.sites[0].wait("without the limit, they come back", |site| site.records_here("logs") == 60);
-    wait_complete(&cluster.sites[0], 60);
+    assert_complete(&cluster.sites[0], 60);
 }
 
 #[test]
@@ -234,7 +234,7 @@ fn late_events_of_an_earlier_erasure_are_erased_on_every_holder() {
     let erase = json!({"where": "user:=anna", "reason": "asked for"});
     let (status, request) = requester.post("/v1/privacy/erase", &erase.to_string());
     assert!(status < 300, "{request}");
-    requester.wait("it is done", |site| get(site, "/v1/privacy/erasures", &[])["erasures"][0]["state"] == "done");
+    requester.wait_equal("done", first_erasure_state);
 
     cluster.place("logs", 2);
     cluster.running().for_each(|site| drop(site.client().ingest(event)));
@@ -264,7 +264,7 @@ fn a_removal_relies_on_no_copy_of_a_member_that_is_offline_or_leaving() {
     };
     std::thread::scope(|scope| {
         scope.spawn(|| assert_refused(&first, "site-d"));
-        wait_until_paused(leaving);
+        leaving.wait("it stops accepting events", is_paused);
         assert_refused(&second, &first);
     });
 }
@@ -285,9 +285,9 @@ fn events_that_a_keep_rule_saves_are_found_by_a_member_that_handed_them_over() {
     };
     cluster.running().for_each(|site| site.write_settings(&retention("30d")));
     cluster.wait_records("logs", 2 * 10);
-    wait_complete(asking, 10);
+    assert_complete(asking, 10);
 
     cluster.running().for_each(|site| site.write_settings(&retention("2d")));
     cluster.wait_records("logs", 0);
-    wait_complete(asking, 0);
+    assert_complete(asking, 0);
 }

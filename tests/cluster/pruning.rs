@@ -1,8 +1,11 @@
 //! Tests of a node that prunes the headers of deleted events.
 
 use std::process::Output;
+use std::time::Duration;
 
-use vigil_tests::{Cluster, Site, run};
+use vigil_tests::{Cluster, Site, run, throughout};
+
+use crate::states::has_warning;
 
 pub(crate) const RETENTION: &str =
     "retention: {grace: 0s, logs: {age: 10s}, keep: [{where: 'host:kept', age: 36500d}]}\n";
@@ -84,16 +87,13 @@ fn no_header_goes_unless_a_member_keeps_it() {
     let settings = format!("{PRUNING}{RETENTION}");
     let mut cluster = Cluster::with_settings(&[("a", ""), ("b", &settings)]);
     cluster.sites[0].restart_with_settings(&settings);
-    let has_warning = |site: &Site| {
-        let status = site.client().get("/v1/status", &[]).expect("reachable").text;
-        status.contains("storage.prune_headers has no effect")
-    };
     for site in &cluster.sites {
-        site.wait("it knows that the other one prunes too", has_warning);
+        site.wait("it knows that the other one prunes too", |site| {
+            has_warning(site, "storage.prune_headers has no effect")
+        });
         send_expired(site, 40);
     }
     cluster.sites.iter().for_each(|site| site.wait("all has expired", |site| site.client().count("*") == 0));
     // Long enough for two passes.
-    std::thread::sleep(std::time::Duration::from_secs(3));
-    assert_eq!(cluster.sites.iter().map(pruned_blocks).sum::<u64>(), 0);
+    throughout(Duration::from_secs(3), "no header goes", || cluster.sites.iter().all(|site| pruned_blocks(site) == 0));
 }

@@ -1,6 +1,8 @@
 //! Tests that a used, expired, foreign or mistyped ticket each gives a different error.
 
-use vigil_tests::{Cluster, Site};
+use vigil_model::Timestamp;
+use vigil_tests::remote_write::now_millis;
+use vigil_tests::{Cluster, Site, eventually};
 
 fn refusal(site: &Site, target: &str) -> (u16, String, String) {
     let (status, body) = site.join(target);
@@ -19,7 +21,8 @@ fn every_bad_ticket_has_an_answer_of_its_own() {
     assert!(message.contains("site-b"), "{message}");
 
     let (_, short) = cluster.sites[0].post("/v1/invites", r#"{"for_s":1,"profile":"full","name":""}"#);
-    std::thread::sleep(std::time::Duration::from_millis(1_100));
+    let expires: Timestamp = short["expires"].as_str().expect("a text").parse().expect("a time");
+    eventually("the ticket has expired", || now_millis() > expires.millis());
     let (_, code, message) = refusal(&cluster.sites[2], short["ticket"].as_str().expect("a ticket"));
     assert_eq!(code, "ticket_expired", "{message}");
 

@@ -6,6 +6,7 @@ use vigil_tests::{Cluster, Site, run};
 
 use crate::events;
 use crate::remote::failures::{freeze, signal};
+use crate::states::is_paused;
 
 const EVENTS: u64 = 2_000;
 
@@ -28,10 +29,6 @@ fn make_room(site: &Site) {
     std::fs::remove_file(site.dir.join("ballast")).expect("it is there");
 }
 
-pub(crate) fn wait_until_paused(site: &Site) {
-    site.wait("it stops accepting events", |site| site.post("/v1/ingest", "{}").0 == 429);
-}
-
 #[test]
 fn removal_drains_events_and_the_member_refuses_changes_meanwhile() {
     let cluster = with_unsent_events();
@@ -40,7 +37,7 @@ fn removal_drains_events_and_the_member_refuses_changes_meanwhile() {
     let (status, removed) = std::thread::scope(|scope| {
         let client = a.client();
         let removal = scope.spawn(move || client.delete("/v1/peers/site-b").expect("reachable"));
-        wait_until_paused(b);
+        b.wait("it stops accepting events", is_paused);
         let refusals = [
             b.post("/v1/peers/site-a/rename", r#"{"name":"mine"}"#),
             b.post("/v1/privacy/holds", r#"{"name":"case-7","reason":"asked"}"#),
@@ -66,7 +63,7 @@ fn removal_names_the_changes_that_it_voids() {
     let removed = std::thread::scope(|scope| {
         let client = a.client();
         let removal = scope.spawn(move || client.delete("/v1/peers/site-b").expect("reachable"));
-        wait_until_paused(b);
+        b.wait("it stops accepting events", is_paused);
         // The pause ends when the removing node stops repeating its request.
         signal(a, "-STOP");
         let hold = r#"{"name":"case-7","reason":"asked"}"#;
@@ -122,7 +119,6 @@ fn removing_an_offline_member_says_what_may_be_lost() {
     cluster.wait_in_step();
     cluster.sites[1].stop();
     let a = &cluster.sites[0];
-    a.wait("it is offline", |site| site.peer("site-b").is_some_and(|peer| peer["state"] == "offline"));
     let removed = run(&["peers", "remove", "site-b", "-y", "--url", &a.node().url]);
     let said = String::from_utf8_lossy(&removed.stderr);
     assert!(removed.status.success() && said.contains("loses whatever it accepted after"), "{said}");
@@ -147,7 +143,7 @@ fn a_member_that_leaves_hands_over_its_events_first() {
     let left = std::thread::scope(|scope| {
         let client = b.client();
         let leaving = scope.spawn(move || client.post("/v1/leave", &[], b"").expect("reachable"));
-        wait_until_paused(b);
+        b.wait("it stops accepting events", is_paused);
         make_room(a);
         leaving.join().expect("the request ends")
     });
@@ -160,7 +156,6 @@ fn a_lossless_removal_leaves_a_member_that_cannot_confirm_its_handover() {
     let mut cluster = Cluster::start(2);
     cluster.sites[1].stop();
     let [a, b] = &mut cluster.sites[..] else { unreachable!() };
-    a.wait("b is offline", |a| a.peer("site-b").is_some_and(|peer| peer["state"] == "offline"));
     let (status, refused) = a.delete("/v1/peers/site-b?lossless=true");
     assert!(status == 409 && refused.to_string().contains("not_drained"), "{status} {refused}");
 

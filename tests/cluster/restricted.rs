@@ -2,7 +2,9 @@
 
 use serde_json::{Value, json};
 use vigil_tests::remote_write::{Series, now_millis};
-use vigil_tests::{Cluster, Site, run};
+use vigil_tests::{Cluster, Site, run, unsettled};
+
+use crate::states::{first_erasure_state, has_warning};
 
 fn get(site: &Site, path: &str) -> Value {
     site.client().get(path, &[]).expect("the node is reachable").json()
@@ -89,10 +91,10 @@ fn an_erasure_destroys_events_that_only_a_restricted_member_holds() {
     assert!(messages(hub).is_empty());
     let (status, answer) = hub.post("/v1/privacy/erase", r#"{"where": "zebra", "reason": "asked"}"#);
     assert_eq!(status, 200, "{answer}");
-    hub.wait_for("it is done", |site| get(site, "/v1/privacy/erasures"), |all| all["erasures"][0]["state"] == "done");
+    hub.wait_equal("done", first_erasure_state);
     assert_eq!(messages(shop), ["yak has paid"]);
 
-    let warns = |site: &Site| get(site, "/v1/status")["warnings"].to_string().contains("late events match");
+    let warns = |site: &Site| has_warning(site, "late events match");
     shop.client().ingest(r#"{"message": "zebra has paid again"}"#);
     shop.wait("it warns of the late event", warns);
     cluster.wait_same_headers();
@@ -107,6 +109,7 @@ fn a_member_at_its_quota_is_named_and_refused_until_the_quota_is_raised() {
     cluster.join_restricted("shop", "audit: {checkpoint_every: 1s}");
     let [hub, shop] = &mut cluster.sites[..] else { panic!("two sites") };
     assert_eq!(hub.doctor("quota"), Value::Null);
+    let _unsettled = unsettled("the hub cannot catch up with a member that it refuses");
     hub.restart_with_settings(LOW_QUOTA);
     hub.wait("the quota is used up", |hub| hub.doctor("quota")["verdict"] == "failed");
     assert!(hub.doctor("quota")["fix"].to_string().contains("vigil peers remove shop --now"));

@@ -1,20 +1,12 @@
 //! Tests that what a node retires from its log is removed on other nodes too, and never comes back.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use vigil_tests::{Client, Cluster};
+use vigil_tests::{Client, Cluster, eventually, throughout};
 
 fn old_events(count: u64) -> String {
     let line = |n| format!("{{\"time\":\"2025-01-0{}T00:00:00Z\",\"n\":{n},\"host\":\"old\"}}\n", 1 + n % 5);
     (0..count).map(line).collect()
-}
-
-fn wait(what: &str, so: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !so() {
-        assert!(begun.elapsed() < Duration::from_secs(120), "not within two minutes: {what}");
-        std::thread::sleep(Duration::from_millis(200));
-    }
 }
 
 fn hold(client: &Client) {
@@ -41,22 +33,20 @@ fn a_second_node_obeys_the_mark_and_brings_nothing_back() {
     hold(&cluster.sites[0].client());
     cluster.wait_in_step();
     std::fs::write(&config, "retention:\n  grace: 0s\n  logs: {age: 1d}\n").expect("writable");
-    std::thread::sleep(Duration::from_secs(6));
-    for site in &cluster.sites {
-        assert_eq!(site.client().count("n:=7"), 1);
-    }
+    throughout(Duration::from_secs(6), "the held event does not expire", || {
+        cluster.sites.iter().all(|site| site.client().count("n:=7") == 1)
+    });
     let released = cluster.sites[0].delete("/v1/privacy/holds/case-7");
     assert_eq!(released.0, 200, "{}", released.1);
-    wait("the author retires it", || cluster.sites[1].client().count("host:old") == 0);
-    wait("the other one, without a rule, obeys", || cluster.sites[0].client().count("host:old") == 0);
+    eventually("the author retires it", || cluster.sites[1].client().count("host:old") == 0);
+    eventually("the other one, without a rule, obeys", || cluster.sites[0].client().count("host:old") == 0);
 
     cluster.sites[1].stop();
     cluster.sites[1].start();
     cluster.wait_in_step();
-    std::thread::sleep(Duration::from_secs(2));
-    for site in &cluster.sites {
-        assert_eq!(site.client().count("host:old"), 0, "nothing is back");
-    }
+    throughout(Duration::from_secs(2), "nothing comes back", || {
+        cluster.sites.iter().all(|site| site.client().count("host:old") == 0)
+    });
 }
 
 #[test]

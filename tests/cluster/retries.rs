@@ -1,7 +1,7 @@
 //! Tests of requests that are repeated with their idempotency key at another member.
 
 use serde_json::Value;
-use vigil_tests::{Answer, Cluster, Release, Site, releases_are_available, run};
+use vigil_tests::{Answer, Cluster, Release, Site, run, test_each_release};
 
 use crate::events;
 use crate::remote::metric;
@@ -123,13 +123,10 @@ fn a_restricted_member_suppresses_no_request() {
     assert_stored_again(&cluster.sites[A]);
 }
 
-#[test]
-fn an_earlier_release_replicates_beside_members_that_share_receipts() {
-    if !releases_are_available() {
-        return;
-    }
+test_each_release!(an_earlier_release_replicates_beside_members_that_share_receipts);
+fn an_earlier_release_replicates_beside_members_that_share_receipts(release: Release) {
     let mut cluster = Cluster::start(2);
-    cluster.join_released(Release::Format8);
+    cluster.join_released(release);
     let first = send(&cluster.sites[A]);
     send_of(&cluster.sites[C], "db", "");
     cluster.running().for_each(|site| site.wait_equal(2 * EVENTS, |site| site.client().count("*")));

@@ -3,7 +3,8 @@
 use serde_json::Value;
 use vigil_tests::{Cluster, Site};
 
-use crate::{events, wait_refusing};
+use crate::events;
+use crate::states::is_waiting_to_join;
 
 const SECRET: &str = "c1f7a09be4d2385671aa90cd3e5f2b84";
 
@@ -49,7 +50,7 @@ fn only_the_founder_founds_and_it_rejoins_after_losing_its_volume() {
     cluster.sites[2].set("VIGIL_PROFILE", "edge");
     for site in &mut cluster.sites[1..] {
         site.spawn();
-        wait_refusing(site, "no member has admitted it");
+        site.wait("it waits for a member", |site| is_waiting_to_join(site, "no member has admitted it"));
     }
     cluster.sites[0].spawn();
     cluster.sites.iter().for_each(Site::wait_ready);
@@ -117,8 +118,9 @@ fn another_secret_neither_joins_nor_founds_and_a_return_is_reported() {
     assert!(founder.refused().contains("fewer than 32 characters"));
     give_secret(founder, &SECRET.replace('c', "d"));
     founder.spawn();
-    wait_refusing(founder, "it founds none while a member may be running");
-    wait_refusing(founder, "the shared secrets differ");
+    founder
+        .wait("it founds no cluster", |site| is_waiting_to_join(site, "it founds none while a member may be running"));
+    founder.wait("it names the secret", |site| is_waiting_to_join(site, "the shared secrets differ"));
     founder.stop();
 
     give_secret(founder, SECRET);
@@ -146,7 +148,7 @@ fn an_offer_without_proof_is_not_followed() {
     give_secret(joiner, SECRET);
     joiner.set("VIGIL_JOIN__URL", &url);
     joiner.spawn();
-    wait_refusing(joiner, "does not prove that it knows the secret");
+    joiner.wait("it distrusts the offer", |site| is_waiting_to_join(site, "does not prove that it knows the secret"));
 }
 
 /// Starts a server that gives this response to every request, and returns its address.
@@ -207,7 +209,7 @@ fn the_restricted_secret_admits_only_restricted_members() {
     shop.set("VIGIL_JOIN__URL", hub.http());
     give_secret(shop, RESTRICTED);
     shop.spawn();
-    wait_refusing(shop, "the shared secrets differ");
+    shop.wait("it names the secret", |site| is_waiting_to_join(site, "the shared secrets differ"));
     shop.kill();
 
     shop.set("VIGIL_JOIN__SECRET_FILE", "none");

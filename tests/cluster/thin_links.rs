@@ -1,6 +1,6 @@
 //! Tests that edge nodes and catching up take few bytes, and deliver the same events to every release.
 
-use vigil_tests::{Cluster, Release, Site, releases_are_available};
+use vigil_tests::{Cluster, Release, Site, test_each_release, unsettled};
 
 use crate::damaged_files::erase;
 
@@ -42,6 +42,7 @@ fn assert_received_a_tenth(site: &Site, from: &str, json_bytes: u64) {
 
 #[test]
 fn an_edge_node_sends_less_than_a_tenth_of_small_blocks() {
+    let _unsettled = unsettled("the barrier's messages would count as received bytes");
     let cluster = Cluster::with_settings(&[("hub", ""), ("edge", EDGE)]);
     cluster.wait_same_headers();
     let [hub, edge] = &cluster.sites[..] else { unreachable!() };
@@ -56,6 +57,7 @@ fn catching_up_takes_less_than_a_tenth_and_keeps_an_erasure() {
     let mut cluster = Cluster::with_settings(&[("hub", "")]);
     let json_bytes = send_small_blocks(&cluster.sites[0], |_| ());
     erase(&cluster.sites[0], 250);
+    let _unsettled = unsettled("the barrier's messages would count as received bytes");
     cluster.join_with_settings("late", "");
     cluster.wait_in_step();
     assert_eq!(cluster.sites[1].client().count("n:*"), EVENTS - 1);
@@ -75,6 +77,7 @@ fn catching_up_at_the_lowest_bandwidth_sends_everything_once() {
         let line = |n| format!("{{\"digest\":\"{}\"}}\n", vigil_model::Hash::of("digest", &[block as u8, n as u8]));
         cluster.sites[0].client().ingest(&(0..HASHES_PER_BLOCK).map(line).collect::<String>());
     }
+    let _unsettled = unsettled("the test watches it catch up");
     cluster.join_with_settings("late", "");
     let late = &cluster.sites[1];
     late.wait("the transfer begins", |site| received_bytes(site, "hub") > 0);
@@ -94,6 +97,7 @@ fn catching_up_at_the_lowest_bandwidth_sends_everything_once() {
 #[test]
 fn large_events_on_a_slow_link_do_not_make_their_sender_look_offline() {
     const EVENTS: u8 = 6;
+    let _unsettled = unsettled("the barrier's messages would queue up on the slow link");
     let cluster = Cluster::with_settings(&[("hub", ""), ("edge", "profile: edge\npeers: {bandwidth: 16KiB}")]);
     cluster.wait_same_headers();
     let [hub, edge] = &cluster.sites[..] else { unreachable!() };
@@ -111,19 +115,14 @@ fn large_events_on_a_slow_link_do_not_make_their_sender_look_offline() {
     });
 }
 
-#[test]
-fn earlier_releases_catch_up_with_an_edge_node_and_follow_it() {
-    if !releases_are_available() {
-        return;
-    }
-    for release in [Release::Format5, Release::Format8] {
-        let mut cluster = Cluster::with_settings(&[("edge", EDGE)]);
-        send_small_blocks(&cluster.sites[0], |_| ());
-        cluster.join_released(release);
-        let [edge, released] = &cluster.sites[..] else { unreachable!() };
-        released.wait("it catches up", |site| site.client().count("n:*") == EVENTS);
-        send_small_blocks(edge, |_| ());
-        released.wait("it follows", |site| site.client().count("n:*") == 2 * EVENTS);
-        assert_eq!(released.peer("edge").expect("a peer")["faults"], serde_json::json!({}));
-    }
+test_each_release!(an_earlier_release_catches_up_with_an_edge_node_and_follows_it);
+fn an_earlier_release_catches_up_with_an_edge_node_and_follows_it(release: Release) {
+    let mut cluster = Cluster::with_settings(&[("edge", EDGE)]);
+    send_small_blocks(&cluster.sites[0], |_| ());
+    cluster.join_released(release);
+    let [edge, released] = &cluster.sites[..] else { unreachable!() };
+    released.wait("it catches up", |site| site.client().count("n:*") == EVENTS);
+    send_small_blocks(edge, |_| ());
+    released.wait("it follows", |site| site.client().count("n:*") == 2 * EVENTS);
+    assert_eq!(released.peer("edge").expect("a peer")["faults"], serde_json::json!({}));
 }

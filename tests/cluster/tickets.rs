@@ -5,7 +5,8 @@ use std::os::unix::fs::PermissionsExt;
 use serde_json::Value;
 use vigil_tests::{Cluster, Site, run};
 
-use crate::{events, wait_refusing};
+use crate::events;
+use crate::states::is_waiting_to_join;
 
 /// Runs `vigil invite` at a site, expects success, and returns what it printed to stdout.
 fn invite(site: &Site, arguments: &[&str]) -> String {
@@ -101,14 +102,14 @@ fn a_node_waits_for_the_issuer_and_stays_out_after_leaving() {
     let joiner = cluster.add("site-b", &[]);
     joiner.set("VIGIL_JOIN_TICKET", &ticket);
     joiner.spawn();
-    wait_refusing(joiner, "");
+    joiner.wait("it waits for the issuer", |site| is_waiting_to_join(site, ""));
     assert_eq!(joiner.client().get("/healthz", &[]).expect("reachable").status, 200);
     for path in ["/v1/ingest", "/v1/auth/setup", "/v1/tokens"] {
         assert_eq!(joiner.post(path, "{}").0, 503, "{path}");
     }
     assert_eq!(joiner.stop().code, Some(0));
     joiner.spawn();
-    wait_refusing(joiner, "");
+    joiner.wait("it waits for the issuer", |site| is_waiting_to_join(site, ""));
 
     cluster.sites[0].start();
     let issuer = &cluster.sites[0];

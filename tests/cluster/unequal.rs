@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use serde_json::Value;
-use vigil_tests::{Cluster, Site, TestClock, dated_events};
+use vigil_tests::{Cluster, Site, TestClock, dated_events, unsettled};
 
 const DAY: i64 = 86_400;
 
@@ -101,8 +101,11 @@ fn a_copy_that_an_edge_node_relies_on_stays_until_a_member_with_room_has_it() {
     });
     assert_eq!(count(&cluster.sites[0], "*"), 20_100);
 
-    cluster.join_with_settings("big", "");
-    cluster.sites[0].hurry("the copies go", |site| count(site, "case:edge") < 15_000);
+    {
+        let _unsettled = unsettled("no copy may go before the new member has it");
+        cluster.join_with_settings("big", "");
+    }
+    cluster.sites[0].wait("the copies go", |site| count(site, "case:edge") < 15_000);
     // The new member may still be pulling, but it has at least as many as have gone.
     let gone = 20_000 - count(&cluster.sites[0], "case:edge");
     assert!(count(&cluster.sites[2], "case:edge") >= gone);

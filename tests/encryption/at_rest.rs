@@ -1,27 +1,15 @@
 //! Tests that an ingested word is found by queries but appears nowhere on disk.
 
-use std::time::{Duration, Instant};
-
-use vigil_tests::{NodeProcess, files_with};
+use vigil_tests::{NodeProcess, accepted, eventually, files_with, unsettled};
 
 use super::{encryption, files, key, start};
 
 const BEFORE: &str = "quxblorfzanthe";
 const AFTER: &str = "wyvprantolkmub";
-/// Timeout for encrypting a small directory. Generous, since the machine may be busy.
-const TIME_LIMIT: Duration = Duration::from_secs(120);
 
 fn take_in(node: &NodeProcess, word: &str) {
     node.client().ingest(&format!("{{\"message\":\"{word}\"}}\n"));
     node.wait_indexed();
-}
-
-fn wait_for_all(node: &NodeProcess) {
-    let begun = Instant::now();
-    while encryption(node) != "on" {
-        assert!(begun.elapsed() < TIME_LIMIT, "{}\n{}", encryption(node), node.printed());
-        std::thread::sleep(Duration::from_millis(20));
-    }
 }
 
 #[test]
@@ -35,9 +23,10 @@ fn no_file_holds_events_in_plain_text() {
     assert!(!files_with(&dir, BEFORE).is_empty(), "else this test would prove nothing");
 
     // The first start with a key encrypts the existing data.
+    let _unsettled = unsettled("an event arrives while the existing data is encrypted");
     let node = start(&dir, &key(7));
     take_in(&node, AFTER);
-    wait_for_all(&node);
+    eventually("all data is encrypted", || accepted(encryption(&node), |state| state == "on"));
     let check = |node: &NodeProcess| {
         node.wait_indexed();
         for word in [BEFORE, AFTER] {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::Output;
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Release, Site, files_with, run, test_each_release};
+use vigil_tests::{Cluster, Release, Site, files_with, releases_are_available, run};
 
 /// A word that compression leaves as it is.
 const WHO: &str = "qzvakbwxjyct";
@@ -83,11 +83,11 @@ fn archive(site: &Site, numbers: std::ops::Range<u64>) {
     site.wait("the events leave the disk", |site| site.client().count("*") == 0);
 }
 
-fn wait_found(site: &Site, filter: &str, events: u64) {
+/// Returns the number of matches, including those in cold storage; null if the query fails.
+fn found(site: &Site, filter: &str) -> Value {
     let query = format!("{filter} | stats count() as n");
-    let ask =
-        |site: &Site| site.client().get("/v1/query", &[("q", &query), ("archive", "true")]).ok().map(|it| it.json());
-    site.wait_for("it finds them", ask, |answer| answer.as_ref().is_some_and(|it| it["rows"][0]["n"] == events));
+    let answer = site.client().get("/v1/query", &[("q", &query), ("archive", "true")]);
+    answer.map_or(Value::Null, |answer| answer.json()["rows"][0]["n"].clone())
 }
 
 fn verify(site: &Site) -> Output {
@@ -116,11 +116,11 @@ fn new_objects_are_encrypted_and_can_be_searched_erased_and_verified() {
 
     // An encrypted index of many chunks still rules its object out.
     site.restart_with_settings(&store.settings());
-    (8_000..8_003).for_each(|n| wait_found(site, &request_id(n), 0));
+    (8_000..8_003).for_each(|n| site.wait_equal(0, |site| found(site, &request_id(n))));
     let metrics = site.client().get("/metrics", &[]).expect("reachable").text;
     let ruled_out = metrics.lines().find_map(|line| line.strip_prefix("vigil_archive_ruled_out_total ")?.parse().ok());
     assert!(ruled_out > Some(3_u64), "the unencrypted index accounts for only three: {ruled_out:?}");
-    wait_found(site, &request_id(4_711), 1);
+    site.wait_equal(1, |site| found(site, &request_id(4_711)));
 
     let request = json!({"where": format!("user:={WHO}"), "reason": "asked", "no_late": true});
     assert_eq!(site.post("/v1/privacy/erase", &request.to_string()).1["events"], 8);
@@ -202,7 +202,7 @@ fn members_that_each_make_a_key_agree_on_one() {
     for site in &cluster.sites {
         site.wait_equal(json!(lowest), |site| status(site)["encryption"]["key_id"].clone());
     }
-    cluster.sites[..2].iter().for_each(|site| wait_found(site, "*", 20));
+    cluster.sites[..2].iter().for_each(|site| site.wait_equal(20, |site| found(site, "*")));
 }
 
 #[test]
@@ -218,7 +218,7 @@ fn a_node_that_lost_its_records_reads_its_objects_and_writes_no_plain_ones() {
     site.dir = store.path("restored").into();
     site.start();
     ingest(site, 10..20);
-    wait_found(site, "*", 20);
+    site.wait_equal(20, |site| found(site, "*"));
     // Passes are seconds apart, so the second from now finds the events old enough.
     let failures = status(site)["failures"].as_u64().expect("a number");
     let waiting = site.wait_for("it tries to upload", status, |it| it["failures"].as_u64() >= Some(failures + 2));
@@ -264,8 +264,31 @@ fn a_recovery_key_that_a_removed_member_put_in_is_not_used() {
     assert_eq!(store.recover(&["theirs"]), (Some(7), 0));
 }
 
-test_each_release!(an_earlier_release_prevents_encryption_or_is_named);
-fn an_earlier_release_prevents_encryption_or_is_named(release: Release) {
+#[test]
+fn a_member_of_the_last_release_allows_encryption_and_gets_the_key() {
+    if !releases_are_available() {
+        return;
+    }
+    let store = Store::new();
+    let mut cluster = Cluster::with_settings(&[("hq", &store.settings())]);
+    cluster.join_released(Release::LAST);
+    let [hq, released] = &cluster.sites[..] else { unreachable!() };
+    store.encrypt(hq);
+    archive(hq, 0..10);
+    assert_eq!((store.plain_files(), store.key_ids().len()), (BTreeSet::new(), 1));
+    assert!(!status(hq)["notes"].to_string().contains("unencrypted"), "{}", status(hq));
+    let key_id = |site: &Site| status(site)["encryption"]["key_id"].clone();
+    released.wait_equal(hq.wait_for("it names its key", key_id, Value::is_string), key_id);
+}
+
+#[test]
+fn a_release_without_encrypted_objects_prevents_encryption_or_is_named() {
+    if releases_are_available() {
+        [Release::Format5, Release::Format8].into_iter().for_each(assert_prevents_encryption_or_is_named);
+    }
+}
+
+fn assert_prevents_encryption_or_is_named(release: Release) {
     let store = Store::new();
     let mut cluster = Cluster::with_settings(&[("hq", &store.settings())]);
     cluster.join_released(release);

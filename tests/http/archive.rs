@@ -2,10 +2,9 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Output;
-use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use vigil_tests::{Client, NodeOptions, NodeProcess, data_size};
+use vigil_tests::{Client, NodeOptions, NodeProcess, data_size, eventually};
 
 use crate::lost_disks::flip;
 
@@ -27,14 +26,6 @@ pub(crate) fn start(dir: &Path, settings: &str) -> NodeProcess {
     std::fs::write(&config, settings).expect("writable");
     let arguments = vec!["--config".to_owned(), config.to_string_lossy().into_owned()];
     NodeProcess::start_with(dir, &NodeOptions { arguments, ..NodeOptions::default() })
-}
-
-pub(crate) fn wait(what: &str, so: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !so() {
-        assert!(begun.elapsed() < Duration::from_secs(120), "not within two minutes: {what}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
 }
 
 /// Returns the number of `case:old` events, including those in cold storage, and the whole response.
@@ -79,11 +70,11 @@ fn old_events_go_to_a_directory_and_come_back_for_a_query() {
     let node = start(&dir, &settings);
     let client = node.client();
     let warned = || client.get("/v1/status", &[]).expect("reachable").json()["warnings"].to_string();
-    wait("the missing directory is named", || warned().contains("there is no directory"));
+    eventually("the missing directory is named", || warned().contains("there is no directory"));
     assert_eq!(client.count("case:old"), OLD);
     std::fs::create_dir(&outside).expect("writable");
-    wait("the old events go", || client.count("case:old") == 0);
-    wait("the disk falls", || data_size(&dir) < before / 2);
+    eventually("the old events go", || client.count("case:old") == 0);
+    eventually("the disk falls", || data_size(&dir) < before / 2);
     assert_eq!(client.count("case:new"), 1_000);
     assert!(!warned().contains("archive"), "{}", warned());
 
@@ -140,14 +131,14 @@ fn events_that_expire_in_cold_storage_are_gone() {
     };
     let node = start(&dir, &settings("0s"));
     node.client().ingest(&batch(0, 5_000, "old", 3 * 86_400));
-    wait("the events go", || node.client().count("case:old") == 0);
+    eventually("the events go", || node.client().count("case:old") == 0);
     assert_eq!(archived(&node.client()).0, 5_000);
     assert!(!objects(&outside).is_empty());
     assert_eq!(node.stop().code, Some(0));
 
     let node = start(&dir, &settings("2d"));
-    wait("the objects go", || objects(&outside).is_empty());
-    wait("expired events do not count as missing", || archived(&node.client()).1["complete"] == true);
+    eventually("the objects go", || objects(&outside).is_empty());
+    eventually("expired events do not count as missing", || archived(&node.client()).1["complete"] == true);
     assert_eq!(archived(&node.client()).0, 0);
     assert_eq!(node.stop().code, Some(0));
 }
@@ -165,27 +156,27 @@ fn a_damaged_object_is_written_again_before_its_events_leave_the_disk() {
     let node = start(&dir, &settings("30d"));
     node.client().ingest(&batch(0, 5_000, "old", 3 * 86_400));
     let listed = |node: &NodeProcess| node.client().get("/v1/archive", &[]).expect("reachable").json();
-    wait("the events are archived", || listed(&node)["events"].as_u64() >= Some(5_000));
+    eventually("the events are archived", || listed(&node)["events"].as_u64() >= Some(5_000));
     assert_eq!(node.client().count("case:old"), 5_000, "and here still");
     // An unavailable store is no evidence about its objects.
     std::fs::rename(&outside, place.path().join("away")).expect("writable");
     assert_ne!(command(&node, &["archive", "verify"]).status.code(), Some(0));
     std::fs::rename(place.path().join("away"), &outside).expect("writable");
-    wait("nothing is wrong", || command(&node, &["archive", "status"]).status.code() == Some(0));
+    eventually("nothing is wrong", || command(&node, &["archive", "status"]).status.code() == Some(0));
 
     let all = objects(&outside);
     flip(&all[0]);
     std::fs::remove_file(&all[1]).expect("it is there");
     // Known damage is repaired at once.
     assert_eq!(command(&node, &["archive", "verify"]).status.code(), Some(7));
-    wait("it is repaired", || command(&node, &["archive", "status"]).status.code() == Some(0));
+    eventually("it is repaired", || command(&node, &["archive", "status"]).status.code() == Some(0));
     assert_eq!(command(&node, &["archive", "verify"]).status.code(), Some(0));
     flip(&all[0]);
     std::fs::remove_file(&all[1]).expect("it is there");
     assert_eq!(node.stop().code, Some(0));
 
     let node = start(&dir, &settings("1s"));
-    wait("the events leave the disk", || node.client().count("case:old") == 0);
+    eventually("the events leave the disk", || node.client().count("case:old") == 0);
     let (count, answer) = archived(&node.client());
     assert_eq!((count, &answer["complete"]), (5_000, &Value::Bool(true)), "{answer}");
     assert_eq!(command(&node, &["archive", "verify"]).status.code(), Some(0));
@@ -207,14 +198,14 @@ fn lost_cold_storage_is_rewritten_in_one_pass() {
     node.client().ingest(&batch(0, 5_000, "old", 3 * 86_400));
     assert_eq!(node.stop().code, Some(0));
     let node = start(&dir, &settings("30d"));
-    wait("the events are archived", || redundancy(&node)["archive"] == 5_000);
+    eventually("the events are archived", || redundancy(&node)["archive"] == 5_000);
     assert_eq!(node.stop().code, Some(0));
     let lost = objects(&outside);
     assert!(lost.len() > 1, "{lost:?}");
     lost.iter().for_each(|object| std::fs::remove_file(object).expect("it is there"));
 
     let node = start(&dir, &settings("2h"));
-    wait("the same objects are there again", || objects(&outside) == lost);
+    eventually("the same objects are there again", || objects(&outside) == lost);
     assert_eq!(node.stop().code, Some(0));
 }
 
@@ -233,7 +224,7 @@ fn a_node_that_lost_its_disk_recovers_its_archive_by_key_or_from_a_file() {
         format!("archive: {{to: 'file://{}', after: 1s, keep_local: 1s, object_size: 64KiB}}\n", outside.display());
     let node = start(&path("data"), &settings);
     node.client().ingest(&batch(0, 5_000, "old", 3 * 86_400));
-    wait("the events leave the disk", || node.client().count("case:old") == 0);
+    eventually("the events leave the disk", || node.client().count("case:old") == 0);
     let found = redundancy(&node);
     assert_eq!((&found["events"], &found["archive"]), (&5_000.into(), &5_000.into()), "{found}");
     assert_eq!(found["only_here"], 5_000, "all of the test is on one disk: {found}");
@@ -244,7 +235,7 @@ fn a_node_that_lost_its_disk_recovers_its_archive_by_key_or_from_a_file() {
     std::fs::copy(path("data/node.key"), path("again/node.key")).expect("it is there");
     std::fs::remove_dir_all(path("data")).expect("it is there");
     let node = start(&path("again"), &settings);
-    wait("the objects are listed", || archived(&node.client()).0 == 5_000);
+    eventually("the objects are listed", || archived(&node.client()).0 == 5_000);
     assert_eq!(archived(&node.client()).1["complete"], true);
     let all = command(&node, &["query", "case:old", "--archive", "--all", "-o", "ndjson"]);
     assert_eq!(String::from_utf8_lossy(&all.stdout).lines().count(), 5_000, "page by page");
@@ -299,7 +290,7 @@ fn a_restored_node_finds_events_archived_after_its_backup() {
         format!("archive: {{to: 'file://{}', after: 1s, keep_local: 1s, object_size: 64KiB}}\n", outside.display());
     let node = start(&path("data"), &settings);
     node.client().ingest(&batch(2_000, 3_000, "old", 3 * 86_400));
-    wait("the events leave the disk", || node.client().count("case:old") == 0);
+    eventually("the events leave the disk", || node.client().count("case:old") == 0);
     let made = command(&node, &["backup", &path("second").to_string_lossy()]);
     assert!(String::from_utf8_lossy(&made.stderr).contains("5 000 events more are in the archive"), "{made:?}");
     node.kill();
@@ -308,8 +299,8 @@ fn a_restored_node_finds_events_archived_after_its_backup() {
     let restored = vigil_tests::run(&["restore", &backups, "--data-dir", &path("restored").to_string_lossy()]);
     assert_eq!(restored.status.code(), Some(0), "{restored:?}");
     let node = start(&path("restored"), &settings);
-    wait("the objects are listed", || archived(&node.client()).0 == 5_000);
-    wait("the restored events leave the disk", || node.client().count("case:old") == 0);
+    eventually("the objects are listed", || archived(&node.client()).0 == 5_000);
+    eventually("the restored events leave the disk", || node.client().count("case:old") == 0);
     let (count, answer) = archived(&node.client());
     assert_eq!((count, &answer["complete"]), (5_000, &Value::Bool(true)), "{answer}");
     assert!(!node.printed().contains("the log is damaged"), "{}", node.printed());

@@ -21,7 +21,7 @@ fn backups_are_made_and_rotated_and_a_failure_is_an_incident() {
     std::fs::write(node.path("disk"), "not a directory").expect("writable");
     node.site.start();
     node.site.client().ingest("{\"message\":\"kept\"}\n");
-    node.wait_incident("vigil.member.backup", true);
+    node.site.hurry("the incident is open", |_| node.has_incident("vigil.member.backup"));
     assert_eq!(node.verdict("backup"), "failed");
     assert!(node.metrics().contains("\nvigil_backup_last_seconds 0\n"));
 
@@ -29,7 +29,7 @@ fn backups_are_made_and_rotated_and_a_failure_is_an_incident() {
     node.site.wait("there is a backup", |_| !backups(&node).is_empty());
     let first = backups(&node).remove(0);
     node.site.wait("it is rotated", |_| backups(&node).len() == 2 && !first.is_dir());
-    node.wait_incident("vigil.member.backup", false);
+    node.site.hurry("the incident ends", |_| !node.has_incident("vigil.member.backup"));
     assert_eq!(node.verdict("backup"), "warning", "it shares the disk of the data, which is no incident");
     assert!(node.get("/v1/status")["backup"]["remark"].to_string().contains("file system of the data"));
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 use rcgen::{CertificateParams, KeyPair, date_time_ymd};
 use rustls::pki_types::CertificateDer;
 use rustls::{ClientConfig, ClientConnection, RootCertStore};
-use vigil_tests::free_port;
+use vigil_tests::{eventually, free_port, unsettled};
 
 use crate::settings_file::Configured;
 
@@ -83,7 +83,7 @@ fn every_listener_loads_a_renewed_certificate_and_keeps_it_while_the_files_are_u
     }
     install(&node, &new.cert, &new.key);
     node.site.wait("the new certificate is presented", |_| all_present(&new));
-    node.wait_warning("certificate", false);
+    eventually("the warning is gone", || !node.has_warning("certificate"));
 }
 
 #[test]
@@ -96,17 +96,20 @@ fn expiry_opens_an_incident_that_a_renewal_resolves_even_across_a_restart() {
     assert_eq!(node.verdict("certificate"), "warning");
     let expires_s = &node.get("/v1/status")["certificates"][0]["expires_s"];
     assert!(node.metrics().contains(&format!("vigil_certificate_expiry_seconds{{listener=\"http\"}} {expires_s}\n")));
-    node.wait_incident(RULE, true);
+    node.site.hurry("the incident is open", |_| node.has_incident(RULE));
     install(&node, &expired.cert, &expired.key);
-    node.wait_warning("expired", true);
+    eventually("it warns", || node.has_warning("expired"));
     assert_eq!(node.verdict("certificate"), "failed");
 
     node.site.stop();
     install(&node, &renewed.cert, &renewed.key);
-    node.site.start();
+    {
+        let _unsettled = unsettled("the incident must still be open at the start");
+        node.site.start();
+    }
     assert_eq!(node.verdict("certificate"), "ok");
-    node.wait_incident(RULE, true);
-    node.wait_incident(RULE, false);
+    node.site.hurry("the incident is open", |_| node.has_incident(RULE));
+    node.site.hurry("the incident ends", |_| !node.has_incident(RULE));
 }
 
 #[test]
@@ -130,5 +133,5 @@ fn a_certificate_for_another_name_is_reported_unless_a_proxy_answers_there() {
     assert!(finding["verdict"] == "warning" && finding["detail"].to_string().contains(WARNING), "{finding}");
     node.site.wait("it warns at the start", |site| site.node().printed().contains(WARNING));
     install(&node, &wildcard.cert, &wildcard.key);
-    node.wait_warning(WARNING, false);
+    eventually("the warning is gone", || !node.has_warning(WARNING));
 }

@@ -7,9 +7,9 @@ use std::fmt::Write as _;
 
 use expect_test::expect_file;
 use serde_json::{Value, json};
-use vigil_tests::{Answer, Client};
+use vigil_tests::{Answer, Client, eventually};
 
-use crate::inputs::{Node, through_every_input, wait_until};
+use crate::inputs::{Node, through_every_input};
 use crate::permissions::{call, heading, status};
 
 const COLUMNS: [&str; 8] = [
@@ -73,8 +73,8 @@ fn furnished() -> (Node, String) {
     expect(200, &send_span(&node, &admin));
     let workflow = "policy: {name: Copy, conditions: ['rule:=none'], workflow: [{query: 'team:=red'}]}";
     expect(200, &activate(&node, &admin, "/v1/documents/workflows/copy", workflow));
-    wait_until("the run starts", || node.post(&admin, "/v1/workflows/runs", r#"{"workflow":"copy"}"#).status == 200);
-    wait_until("the row is copied", || json!(node.rows(&admin, "audit", "*")).to_string().contains(LOG_WORD));
+    eventually("the run starts", || node.post(&admin, "/v1/workflows/runs", r#"{"workflow":"copy"}"#).status == 200);
+    eventually("the row is copied", || json!(node.rows(&admin, "audit", "*")).to_string().contains(LOG_WORD));
     (node, admin)
 }
 
@@ -167,12 +167,12 @@ fn an_operator_cannot_make_the_node_read_other_classes() {
     let workflow = json!({"policy": {"name": "Peek", "conditions": [threshold], "workflow": [{"query": "*"}]}});
     let dry_run =
         |secret| node.post(secret, "/v1/workflows/dry-run", &json!({"text": workflow.to_string()}).to_string());
-    wait_until("an admin sees the value", || dry_run(&admin).text.contains("4711"));
+    eventually("an admin sees the value", || dry_run(&admin).text.contains("4711"));
     expect(403, &dry_run(&responder));
     expect(403, &dry_run(&editor));
 
     expect(200, &activate(&node, &admin, "/v1/documents/checks/backup", "{name: Backup, heartbeat: 1h}"));
-    wait_until("an editor sees the address", || node.post(&editor, "/v1/checks/backup/url", "{}").status == 200);
+    eventually("an editor sees the address", || node.post(&editor, "/v1/checks/backup/url", "{}").status == 200);
     expect(403, &node.post(&responder, "/v1/checks/backup/url", "{}"));
 
     let rule = format!("id: peek\ngroups: [{{name: peek, rules: [{{alert: Peek, expr: {METRIC_WORD}}}]}}]");

@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::time::Duration;
 
-use vigil_tests::{Client, NodeProcess};
+use vigil_tests::{Client, NodeProcess, eventually, unsettled};
 
-/// Crashes in one test run.
-const ROUNDS: u64 = 4;
+/// How many more requests are acknowledged before each crash.
+const REQUESTS_BEFORE_CRASH: [u64; 4] = [3, 19, 47, 101];
 /// Events in one request.
 const BATCH: u64 = 200;
 
@@ -32,7 +31,9 @@ fn nothing_acknowledged_is_lost_and_nothing_is_doubled() {
     let place = tempfile::tempdir().expect("a place for tests");
     let dir = place.path().join("data");
     let acknowledged = Arc::new(AtomicU64::new(0));
-    for round in 0..ROUNDS {
+    let _unsettled = unsettled("it is written to and queried while it recovers from a crash");
+    for (round, requests) in REQUESTS_BEFORE_CRASH.into_iter().enumerate() {
+        let crash_at = acknowledged.load(Ordering::Relaxed) + requests * BATCH;
         let node = NodeProcess::start(&dir);
         let stop = Arc::new(AtomicBool::new(false));
         let sender = {
@@ -41,7 +42,9 @@ fn nothing_acknowledged_is_lost_and_nothing_is_doubled() {
             let stop = stop.clone();
             std::thread::spawn(move || send_until_dead(&client, &acknowledged, &stop))
         };
-        std::thread::sleep(Duration::from_millis(300 + 137 * round));
+        eventually("the requests are acknowledged", || {
+            acknowledged.load(Ordering::Relaxed) >= crash_at || sender.is_finished()
+        });
         node.kill();
         stop.store(true, Ordering::Relaxed);
         sender.join().expect("the sender ends with the node");

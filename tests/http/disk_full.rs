@@ -1,8 +1,6 @@
 //! Tests that a node with a full disk refuses events but not queries, and recovers by itself.
 
-use std::time::{Duration, Instant};
-
-use vigil_tests::{NodeOptions, NodeProcess};
+use vigil_tests::{NodeOptions, NodeProcess, eventually};
 
 /// Sends events until they are refused. Returns the status of the refusal and the number accepted.
 fn fill(client: &vigil_tests::Client) -> (u16, u64) {
@@ -50,14 +48,9 @@ fn events_are_refused_with_a_reason_until_there_is_room_again() {
     assert!(client.count("*") >= accepted, "reads go on");
 
     std::fs::remove_file(&ballast).expect("there");
-    let begun = Instant::now();
-    let refused = |client: &vigil_tests::Client| {
+    eventually("ingest resumes by itself", || {
         let sent = client.post("/v1/ingest", &[("content-type", "text/plain")], b"room again\n");
-        sent.expect("reachable").status != 200
-    };
-    while refused(&client) {
-        assert!(begun.elapsed() < Duration::from_secs(30), "ingest resumes by itself");
-        std::thread::sleep(Duration::from_millis(100));
-    }
+        sent.expect("reachable").status == 200
+    });
     assert_eq!(client.count("\"room again\""), 1);
 }

@@ -4,8 +4,9 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 
 use serde_json::json;
+use vigil_tests::{TIME_LIMIT, eventually};
 
-use crate::inputs::{Node, wait_until};
+use crate::inputs::Node;
 
 /// It would take hours.
 const SLOW_PROMQL: &str =
@@ -17,7 +18,7 @@ fn open(node: &Node, token: &str, path: &str) -> BufReader<TcpStream> {
     let mut connection = TcpStream::connect(host).expect("the node listens");
     let request = format!("GET {path} HTTP/1.0\r\nHost: {host}\r\nAuthorization: Bearer {token}\r\n\r\n");
     connection.write_all(request.as_bytes()).expect("the node reads");
-    connection.set_read_timeout(Some(std::time::Duration::from_secs(120))).expect("it is open");
+    connection.set_read_timeout(Some(TIME_LIMIT)).expect("it is open");
     BufReader::new(connection)
 }
 
@@ -37,14 +38,14 @@ fn rules_and_other_readers_go_on_while_one_reader_has_every_slot() {
     let [greedy, modest] = readers(&node, &admin);
     let _running = [(); 4].map(|()| open(&node, &greedy, SLOW_PROMQL));
     let quick = |token: &str, timeout| node.get(token, "/api/v1/query", &[("query", "1"), ("timeout", timeout)]).status;
-    wait_until("the slots are taken", || quick(&greedy, "1s") != 200);
+    eventually("the slots are taken", || quick(&greedy, "1s") != 200);
 
     assert_eq!(node.get(&modest, "/v1/query", &[("q", "*")]).status, 200);
     assert_eq!(quick(&modest, "60s"), 200);
     let rule = "groups: [{name: g, interval: 1s, rules: [{alert: Always, expr: vector(1)}]}]";
     let stored = node.post(&admin, "/v1/rules", &json!({"rules": [{"text": rule}], "activate": true}).to_string());
     assert_eq!(stored.status, 200, "{}", stored.text);
-    wait_until("the rule fires", || node.get(&modest, "/v1/incidents", &[]).text.contains("Always"));
+    eventually("the rule fires", || node.get(&modest, "/v1/incidents", &[]).text.contains("Always"));
     assert_ne!(quick(&greedy, "1s"), 200, "the slow queries still run");
 }
 

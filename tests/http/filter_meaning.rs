@@ -1,5 +1,7 @@
 //! Tests that an upgrade changes no filter, and that whoever writes one learns what it does.
 
+use std::path::Path;
+
 use serde_json::{Value, json};
 use vigil_tests::{Client, Cluster, Release, Site, releases_are_available};
 
@@ -36,31 +38,50 @@ fn count_as(token: &Value, site: &Site) -> u64 {
     client.count("n:*")
 }
 
+/// Upgrades a node with a filter in its settings `file` and another in a token. Returns it with that token.
+fn upgraded_from(release: Release, file: &Path) -> (Cluster, Value) {
+    std::fs::write(file, "pipeline: [drop: 'service:=shop']\n").expect("writable");
+    let mut cluster = Cluster::apart(0, &[]);
+    let site = cluster.add("a", &["--config", &file.to_string_lossy()]);
+    site.use_program(release.program());
+    site.start();
+    become_admin(site);
+    let (_, token) = create_reader(site, "old", "service:=hr target.id:=bo");
+    site.stop();
+    site.use_program(vigil_tests::vigil_bin());
+    site.start();
+    (cluster, token)
+}
+
+fn warnings(site: &Site, path: &str) -> usize {
+    site.client().get(path, &[]).expect("reachable").text.matches("only the stored field").count()
+}
+
+#[test]
+fn filters_with_the_meaning_of_a_search_keep_it_after_an_upgrade() {
+    if !releases_are_available() {
+        return;
+    }
+    let place = tempfile::tempdir().unwrap();
+    let (cluster, old) = upgraded_from(Release::Format9, &place.path().join("a.yaml"));
+    let site = &cluster.sites[0];
+    assert_eq!(site.client().ingest(&events())["accepted"], 54);
+    assert_eq!(count_as(&old, site), 36);
+    assert_eq!((warnings(site, "/v1/tokens"), warnings(site, "/v1/status")), (0, 0));
+}
+
 #[test]
 fn an_upgrade_changes_no_filter_and_says_where_it_differs() {
     if !releases_are_available() {
         return;
     }
-    const SETTINGS: &str = "pipeline: [drop: 'service:=shop']\n";
-    let mut cluster = Cluster::apart(0, &[]);
     let place = tempfile::tempdir().unwrap();
-    let file = place.path().join("a.yaml");
-    let site = cluster.add("a", &["--config", &file.to_string_lossy()]);
-    std::fs::write(&file, SETTINGS).unwrap();
-    site.use_program(Release::Format8.program());
-    site.start();
-    become_admin(site);
-    let (_, old) = create_reader(site, "old", "service:=hr target.id:=bo");
-    site.stop();
-    site.use_program(vigil_tests::vigil_bin());
-    site.start();
-
+    let (mut cluster, old) = upgraded_from(Release::Format8, &place.path().join("a.yaml"));
+    let site = &mut cluster.sites[0];
     assert_eq!(site.client().ingest(&events())["accepted"], 81);
     let (_, new) = create_reader(site, "new", "service:=hr target.id:=bo");
     assert_eq!((count_as(&old, site), count_as(&new, site)), (9, 36));
     assert_eq!(new["filter"], old["filter"]);
-    let warnings =
-        |site: &Site, path| site.client().get(path, &[]).unwrap().text.matches("only the stored field").count();
     assert_eq!((warnings(site, "/v1/tokens"), warnings(site, "/v1/status")), (1, 1));
 
     site.stop();

@@ -1,11 +1,10 @@
 //! Tests that the later rows of a followed table keep their columns.
 
 use std::io::Write;
+use std::time::Duration;
 
 use serde_json::json;
-use vigil_tests::{NodeOptions, NodeProcess};
-
-use crate::inputs::wait_until;
+use vigil_tests::{NodeOptions, NodeProcess, eventually, throughout};
 
 #[test]
 fn rows_keep_their_columns_after_a_pause_and_a_restart() {
@@ -30,15 +29,15 @@ fn rows_keep_their_columns_after_a_pause_and_a_restart() {
 
     append(&format!("time,user,n\n{}", rows(0..5)));
     let node = start();
-    wait_until("the first rows are read", || node.client().count("*") == 10);
+    eventually("the first rows are read", || node.client().count("*") == 10);
     // A table that has not grown for five seconds counts as complete.
-    std::thread::sleep(std::time::Duration::from_secs(7));
+    throughout(Duration::from_secs(7), "no row is read again", || node.client().count("*") == 10);
     append(&rows(5..8));
-    wait_until("the rows after the pause are read", || node.client().count("*") >= 14);
+    eventually("the rows after the pause are read", || node.client().count("*") >= 14);
     node.stop();
     append(&rows(8..11));
     let node = start();
-    wait_until("the rows after the restart are read", || node.client().count("*") >= 22);
+    eventually("the rows after the restart are read", || node.client().count("*") >= 22);
     let counted = node.client().rows("* | stats count() as rows, count_uniq(user) as users, sum(n) as sum");
     assert_eq!(counted, [json!({"rows": 22, "users": 11, "sum": 110})]);
 }

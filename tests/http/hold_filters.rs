@@ -1,8 +1,9 @@
 //! Tests that only administrators see the filters of legal holds.
 
 use serde_json::json;
+use vigil_tests::eventually;
 
-use crate::inputs::{Node, wait_until};
+use crate::inputs::Node;
 
 #[test]
 fn no_route_shows_a_filter_or_its_key_below_the_admin_role() {
@@ -12,7 +13,7 @@ fn no_route_shows_a_filter_or_its_key_below_the_admin_role() {
         assert_eq!(node.post("", "/v1/privacy/holds", &hold.to_string()).status, 200);
     }
     let find_records = || node.rows("", "control", "control.kind:=hold.place");
-    wait_until("both holds are found", || find_records().len() == 2);
+    eventually("both holds are found", || find_records().len() == 2);
     let records = find_records();
     let admin = node.first_admin();
     assert_eq!(node.get(&admin, "/v1/privacy/holds", &[]).json()["holds"][1]["filter"], "user:=mallory");

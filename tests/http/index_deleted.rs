@@ -1,6 +1,6 @@
 //! Tests that the index is only a cache: when deleted or damaged, it is rebuilt with equal results.
 
-use vigil_tests::NodeProcess;
+use vigil_tests::{NodeProcess, unsettled};
 
 fn answers(node: &NodeProcess) -> Vec<serde_json::Value> {
     let client = node.client();
@@ -41,6 +41,7 @@ fn same_answers_without_the_index_directory() {
     assert_eq!(node.stop().code, Some(0));
 
     std::fs::remove_dir_all(dir.join("index")).expect("the index is there");
+    let _unsettled = unsettled("it is queried while its index is rebuilt");
     let node = NodeProcess::start(&dir);
     assert_eq!(answers(&node), buffer, "rebuilt from the log");
     assert_eq!(node.stop().code, Some(0));

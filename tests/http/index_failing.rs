@@ -1,8 +1,6 @@
 //! Tests that a temporarily unwritable index loses no events, affects no results, and recovers by itself.
 
-use std::time::{Duration, Instant};
-
-use vigil_tests::NodeProcess;
+use vigil_tests::{NodeProcess, eventually};
 
 fn send(node: &NodeProcess, count: u64) {
     let body: String = (0..count).map(|n| format!("{{\"n\":{n},\"message\":\"number {n}\"}}\n")).collect();
@@ -13,14 +11,6 @@ fn send(node: &NodeProcess, count: u64) {
 fn is_behind(node: &NodeProcess) -> bool {
     let status = node.client().get("/v1/status", &[]).expect("reachable").json();
     status["warnings"].to_string().contains("does not follow the log")
-}
-
-fn wait_until(what: &str, condition: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !condition() {
-        assert!(begun.elapsed() < Duration::from_secs(60), "{what}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
 }
 
 /// Replaces the index directory with a file, so that nothing can be written below it. `keep` selects whether the index
@@ -38,7 +28,7 @@ fn fails_and_mends(keep: bool) {
     std::fs::rename(&index, &away).expect("the index is there");
     std::fs::write(&index, "").expect("writable");
     send(&node, 1_000);
-    wait_until("the failure is reported", || is_behind(&node));
+    eventually("the failure is reported", || is_behind(&node));
     send(&node, 1_000);
     assert_eq!(node.client().count("number"), 4_000, "answers are exact meanwhile");
 
@@ -46,7 +36,7 @@ fn fails_and_mends(keep: bool) {
     if keep {
         std::fs::rename(&away, &index).expect("writable");
     }
-    wait_until("it follows again", || !is_behind(&node));
+    eventually("it follows again", || !is_behind(&node));
     node.wait_indexed();
     send(&node, 1_000);
     assert_eq!(node.client().count("number"), 5_000);

@@ -1,9 +1,8 @@
 //! Tests that while a lost index partition is rebuilt, the node answers promptly and exactly, and accepts events.
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
-use vigil_tests::NodeProcess;
+use vigil_tests::{NodeProcess, eventually, unsettled};
 
 /// Events of the node, spread over [`DAYS`] days.
 const EVENTS: u64 = 200_000;
@@ -37,12 +36,12 @@ fn is_rebuilding(node: &NodeProcess) -> bool {
     status["warnings"].to_string().contains("index: rebuilding")
 }
 
-fn wait_whole(node: &NodeProcess, events: u64) {
-    let begun = Instant::now();
-    while is_rebuilding(node) {
+/// Checks the counts again and again, until the index is whole.
+fn check_during_rebuild(node: &NodeProcess, events: u64) {
+    eventually("the index is whole again", || {
         check(node, events);
-        assert!(begun.elapsed() < Duration::from_secs(60), "the index is whole again");
-    }
+        !is_rebuilding(node)
+    });
     node.wait_indexed();
 }
 
@@ -74,6 +73,7 @@ fn results_are_exact_while_a_partition_is_rebuilt() {
     assert_eq!(node.stop().code, Some(0));
 
     damage(&partition_of_the_second_day(&data));
+    let _unsettled = unsettled("it is queried and killed while it rebuilds the partition");
     let node = NodeProcess::start(&data);
     check(&node, EVENTS);
     send(&node, EVENTS, 1_200);
@@ -84,7 +84,7 @@ fn results_are_exact_while_a_partition_is_rebuilt() {
     std::fs::remove_dir_all(data.join("index/2026-04-02")).ok();
     let node = NodeProcess::start(&data);
     check(&node, EVENTS + 1_200);
-    wait_whole(&node, EVENTS + 1_200);
+    check_during_rebuild(&node, EVENTS + 1_200);
     check(&node, EVENTS + 1_200);
     assert!(partition_of_the_second_day(&data).is_dir());
     let printed = node.printed();
@@ -93,7 +93,7 @@ fn results_are_exact_while_a_partition_is_rebuilt() {
 
     let node = NodeProcess::start(&data);
     check(&node, EVENTS + 1_200);
-    wait_whole(&node, EVENTS + 1_200);
+    check_during_rebuild(&node, EVENTS + 1_200);
     let since = node.printed().split_off(printed.len());
     assert!(!since.contains("rebuil") && !since.contains("whole again"), "nothing is left to rebuild: {since}");
     assert!(!node.printed().contains("panicked at"), "{}", node.printed());
@@ -107,11 +107,12 @@ fn answers_are_exact_while_the_whole_index_is_rebuilt() {
     send(&node, 0, 60_000);
     assert_eq!(node.stop().code, Some(0));
     std::fs::remove_dir_all(data.join("index")).expect("there");
+    let _unsettled = unsettled("it is queried while its index is rebuilt");
     let node = NodeProcess::start(&data);
     check(&node, 60_000);
     send(&node, 60_000, 600);
     check(&node, 60_600);
-    wait_whole(&node, 60_600);
+    check_during_rebuild(&node, 60_600);
     check(&node, 60_600);
     assert!(node.printed().contains("being rebuilt from the log"), "{}", node.printed());
 }

@@ -1,10 +1,8 @@
 //! One request for each HTTP input, and a node with settings and tokens to send them to.
 
-use std::time::{Duration, Instant};
-
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use vigil_tests::{Answer, NodeOptions, NodeProcess};
+use vigil_tests::{Answer, NodeOptions, NodeProcess, eventually};
 
 /// A node and the directory of its settings and data.
 pub(crate) struct Node {
@@ -47,20 +45,12 @@ impl Node {
     pub(crate) fn token(&self, admin: &str, request: &Value) -> String {
         let answer = self.post(admin, "/v1/tokens", &request.to_string());
         let secret = answer.json()["secret"].as_str().unwrap_or_else(|| panic!("{}", answer.text)).to_owned();
-        wait_until("the token is valid", || self.get(&secret, "/v1/tokens", &[]).status != 401);
+        eventually("the token is valid", || self.get(&secret, "/v1/tokens", &[]).status != 401);
         secret
     }
 
     pub(crate) fn first_admin(&self) -> String {
         self.token("", &json!({"name": "root", "role": "admin"}))
-    }
-}
-
-pub(crate) fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
-    let begun = Instant::now();
-    while !holds() {
-        assert!(begun.elapsed() < Duration::from_secs(120), "{what}");
-        std::thread::sleep(Duration::from_millis(50));
     }
 }
 

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use std::process::Output;
 use std::time::Duration;
 
-use vigil_tests::{Cluster, NodeProcess, Site, TestClock, run};
+use vigil_tests::{Cluster, NodeProcess, Site, TestClock, eventually, run};
 
-use crate::archive::{archived, batch, command, objects, redundancy, start, wait};
+use crate::archive::{archived, batch, command, objects, redundancy, start};
 use crate::lost_disks::flip;
 
 fn text(path: &Path) -> String {
@@ -84,7 +84,7 @@ fn a_backup_stays_while_the_object_that_replaces_it_is_damaged() {
     let first = backups(&dest).remove(0);
     assert_eq!(node.stop().code, Some(0));
     let node = start(&data, &settings(&outside, "1s"));
-    wait("the events leave the disk", || node.client().count("case:old") == 0);
+    eventually("the events leave the disk", || node.client().count("case:old") == 0);
 
     let object = objects(&outside).remove(0);
     flip(&object);
@@ -182,7 +182,7 @@ fn restored_without_bodies(place: &Path, before_start: impl FnOnce()) -> Cluster
     let node = cluster.sites[0].node();
     back_up(node, &path("backups"), "1", 0);
     node.client().ingest(&batch(0, 1_000, "old", 3 * 86_400));
-    wait("the events are archived", || redundancy(node)["archive"] == 1_000);
+    eventually("the events are archived", || redundancy(node)["archive"] == 1_000);
     assert!(command(node, &["export", "--file", &text(&path("all.vigil"))]).status.success());
     cluster.wait_same_headers();
     cluster.sites[0].kill();
@@ -197,9 +197,9 @@ fn restored_without_bodies(place: &Path, before_start: impl FnOnce()) -> Cluster
 
 /// Returns once the node has moved a new event to cold storage and dropped it, which means that it has examined all
 /// earlier objects.
-fn wait_for_a_pass(node: &NodeProcess) {
+fn archive_a_probe(node: &NodeProcess) {
     node.client().ingest(&batch(0, 1, "probe", 3 * 86_400));
-    wait("the event leaves the disk", || node.client().count("case:probe") == 0);
+    eventually("the event leaves the disk", || node.client().count("case:probe") == 0);
 }
 
 #[test]
@@ -213,7 +213,7 @@ fn a_missing_object_is_not_replaced_by_one_without_its_events() {
         }
     });
     let node = cluster.sites[0].node();
-    wait_for_a_pass(node);
+    archive_a_probe(node);
     for (bytes, object) in away {
         std::fs::write(object, bytes).expect("writable");
     }
@@ -226,11 +226,11 @@ fn imported_events_repair_an_object_that_was_intact_at_an_earlier_check() {
     let cluster = restored_without_bodies(place.path(), || {});
     let node = cluster.sites[0].node();
     let object = objects(&place.path().join("outside")).remove(0);
-    wait_for_a_pass(node);
+    archive_a_probe(node);
     flip(&object);
     let imported = command(node, &["import", &text(&place.path().join("all.vigil"))]);
     assert!(imported.status.success(), "{imported:?}");
-    wait("the events leave the disk", || node.client().count("case:old") == 0);
+    eventually("the events leave the disk", || node.client().count("case:old") == 0);
     assert_eq!(archived(&node.client()).0, 1_000);
 }
 
@@ -246,25 +246,25 @@ fn a_member_that_archived_its_events_is_not_behind_and_copies_are_counted_where_
     cluster.add("site-b", &[]).start();
     cluster.sites[1].join_by(&cluster.sites[0].invite());
     cluster.sites[0].client().ingest(&batch(0, 200, "old", 8 * 86_400));
-    wait("the member has the events", || cluster.sites[1].client().count("case:old") == 200);
+    eventually("the member has the events", || cluster.sites[1].client().count("case:old") == 200);
     cluster.sites[0].stop();
     std::fs::write(&config, settings(&outside, "1s")).expect("writable");
     cluster.sites[0].start();
     let a = &cluster.sites[0];
     let b = &cluster.sites[1];
-    wait("the events leave the disk", || a.client().count("case:old") == 0);
+    eventually("the events leave the disk", || a.client().count("case:old") == 0);
     // Once the member has a later block, it has learned of the drop.
     a.client().ingest(&batch(0, 1, "new", -3_600));
-    wait("the member has the new event", || redundancy(b.node())["events"] == 201);
-    wait("the member knows of the drop", || redundancy(b.node())["members"].as_u64() <= Some(1));
-    wait("it is in step", || b.peer("site-a").is_some_and(|peer| peer["state"] == "in step"));
-    wait("all is with the member", || redundancy(a.node())["members"] == 201);
+    eventually("the member has the new event", || redundancy(b.node())["events"] == 201);
+    eventually("the member knows of the drop", || redundancy(b.node())["members"].as_u64() <= Some(1));
+    eventually("it is in step", || b.peer("site-a").is_some_and(|peer| peer["state"] == "in step"));
+    eventually("all is with the member", || redundancy(a.node())["members"] == 201);
     assert_eq!(redundancy(a.node())["only_here"], 0);
 
     assert!(redundancy(b.node())["archive"].as_u64() >= Some(200));
     let removed = command(b.node(), &["peers", "remove", "site-a", "--yes"]);
     assert!(removed.status.success(), "{removed:?}");
-    wait("its archive counts no more", || redundancy(b.node())["archive"] == 0);
+    eventually("its archive counts no more", || redundancy(b.node())["archive"] == 0);
 }
 
 #[test]
@@ -278,13 +278,13 @@ fn the_export_of_a_member_repairs_objects_whose_events_have_left_the_disk() {
     cluster.add("site-b", &[]).start();
     cluster.sites[1].join_by(&cluster.sites[0].invite());
     cluster.sites[0].client().ingest(&batch(0, 5_000, "old", 3 * 86_400));
-    wait("the member has the events", || cluster.sites[1].client().count("case:old") == 5_000);
+    eventually("the member has the events", || cluster.sites[1].client().count("case:old") == 5_000);
     cluster.sites[0].stop();
     std::fs::write(&config, settings(&outside, "1s")).expect("writable");
     cluster.sites[0].start();
     let node = cluster.sites[0].node();
     let member = cluster.sites[1].node();
-    wait("the events leave the disk", || node.client().count("case:old") == 0);
+    eventually("the events leave the disk", || node.client().count("case:old") == 0);
     let all = objects(&outside);
     flip(&all[0]);
     std::fs::remove_file(&all[1]).expect("it is there");
@@ -308,7 +308,7 @@ fn an_import_with_a_part_of_a_lost_object_says_that_it_did_not_repair_it() {
     node.client().ingest(&batch(3, 3, "old", 3 * 86_400));
     drop(node);
     let node = start(&data, &settings(&outside, "1s"));
-    wait("the events leave the disk", || node.client().count("case:old") == 0);
+    eventually("the events leave the disk", || node.client().count("case:old") == 0);
     std::fs::remove_file(&objects(&outside)[0]).expect("it is there");
     assert_eq!(command(&node, &["archive", "verify"]).status.code(), Some(7));
     let imported = command(&node, &["import", &text(&file)]);
@@ -322,7 +322,7 @@ fn doctor_fails_when_damaged_objects_had_the_only_copies() {
     std::fs::create_dir(&outside).expect("writable");
     let node = start(&place.path().join("data"), &settings(&outside, "1s"));
     node.client().ingest(&batch(0, 600, "old", 3 * 86_400));
-    wait("the events leave the disk", || node.client().count("case:old") == 0);
+    eventually("the events leave the disk", || node.client().count("case:old") == 0);
     objects(&outside).iter().for_each(|object| flip(object));
     assert_eq!(command(&node, &["archive", "verify"]).status.code(), Some(7));
     let found = redundancy(&node);

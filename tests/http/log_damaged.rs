@@ -1,10 +1,9 @@
 //! Tests that every response reports a damaged log, even after the index was rebuilt from it.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use serde_json::Value;
-use vigil_tests::{NodeOptions, NodeProcess, run};
+use vigil_tests::{NodeOptions, NodeProcess, accepted, eventually, run, unsettled};
 
 const EVENTS: u64 = 6_000;
 
@@ -131,6 +130,7 @@ fn an_erasure_that_finds_damage_first_is_incomplete_and_the_node_goes_on() {
     let place = tempfile::tempdir().expect("a place for tests");
     let data = place.path().join("data");
     with_damaged(&data, "body_logs");
+    let _unsettled = unsettled("no worker may meet the damage before the erasure does");
     let node = start_without_scrubber(&data, "");
     let erased = erase_a(&node);
     assert_eq!(erased.status.code(), Some(6), "{erased:?}");
@@ -155,12 +155,10 @@ fn retention_drops_damaged_bodies() {
     let data = place.path().join("data");
     with_damaged(&data, "body_logs");
     let node = start_without_scrubber(&data, "retention: {logs: {age: 1s}, grace: 0s}");
-    let is_empty = (0..600).any(|_| {
-        std::thread::sleep(Duration::from_millis(100));
+    eventually("no event is left, and none is missing", || {
         let answer = node.client().get("/v1/query", &[("q", "*")]).expect("reachable").json();
-        answer["complete"] == true && answer["rows"].as_array().is_some_and(Vec::is_empty)
+        accepted(answer, |answer| answer["complete"] == true && answer["rows"].as_array().is_some_and(Vec::is_empty))
     });
-    assert!(is_empty, "{}", node.printed());
 }
 
 #[test]
@@ -190,11 +188,7 @@ fn a_damaged_file_without_events_is_named_by_verification_and_replaced_without_a
     assert_eq!(verified.status.code(), Some(0), "the events are intact");
     assert!(String::from_utf8_lossy(&verified.stdout).contains(&name), "{verified:?}");
     let node = NodeProcess::start(&data);
-    let is_replaced = (0..600).any(|_| {
-        std::thread::sleep(Duration::from_millis(100));
-        !data.join("log").join(&name).is_file()
-    });
-    assert!(is_replaced, "{}", node.printed());
+    eventually("the file is replaced", || !data.join("log").join(&name).is_file());
     assert_eq!(node.client().count("host:a"), 2);
 }
 
@@ -230,11 +224,7 @@ fn a_damaged_write_ahead_log_does_not_remove_the_tokens_of_a_quiet_node() {
         assert!(run(&["token", "create", "me", "--role", "admin", "--url", &node.url]).status.success());
         if is_killed {
             // A flush ends with the deletion of the first write-ahead log.
-            let is_flushed = |_| {
-                std::thread::sleep(Duration::from_millis(100));
-                first.metadata().is_err()
-            };
-            assert!((0..600).any(is_flushed));
+            eventually("the store is flushed", || first.metadata().is_err());
             node.kill();
         } else {
             assert_eq!(node.stop().code, Some(0));

@@ -11,9 +11,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
-use vigil_tests::{Cluster, NodeProcess, run};
+use vigil_tests::{Cluster, NodeProcess, eventually, run, unsettled};
 
-use crate::archive::{archived, batch, command, redundancy, wait};
+use crate::archive::{archived, batch, command, redundancy};
 use crate::cold_store::Outside;
 
 /// Number of events ingested at once.
@@ -80,7 +80,7 @@ fn events_that_always_had_one_sound_copy_are_found() {
         let mut life = Life::begin(seed);
         (0..STEPS).for_each(|_| life.step());
         life.lose_disk();
-        life.wait_erased();
+        eventually(&life.goal("every erasure is done"), || life.is_erased());
         life.check();
     }
 }
@@ -93,7 +93,7 @@ fn an_object_that_an_erasure_rewrote_stays_when_only_the_old_one_is_listed() {
     life.cluster.sites[1].stop();
     let before = life.outside.names();
     life.erase();
-    life.wait("the object is replaced", || before.iter().any(|object| life.outside.read(object).is_none()));
+    eventually("the object is replaced", || before.iter().any(|object| life.outside.read(object).is_none()));
     life.restore(&life.path(FIRST));
     life.cluster.sites[1].start();
     life.check();
@@ -116,11 +116,11 @@ fn an_erasure_on_a_restored_node_leaves_the_other_events_in_the_archive() {
     life.cluster.sites[1].stop();
     life.restore(&life.path(BACKUPS));
     life.erase_event(BATCH);
-    life.wait("the erasure has come to the archive", || {
+    eventually("the erasure has come to the archive", || {
         life.node().printed().contains("may be nowhere else") || life.is_erased()
     });
     life.cluster.sites[1].start();
-    life.wait_erased();
+    eventually("every erasure is done", || life.is_erased());
     life.cluster.wait_same_headers();
     life.restore(&life.path(FIRST));
     life.check();
@@ -134,7 +134,7 @@ fn an_erasure_does_not_wait_for_a_damaged_object_whose_events_are_on_the_disk() 
         life.outside.damage(&object);
     }
     life.erase();
-    life.wait_erased();
+    eventually("every erasure is done", || life.is_erased());
     life.run(&["archive", "verify"], &[0]);
     life.cluster.wait_same_headers();
     life.restore(&life.path(FIRST));
@@ -152,12 +152,12 @@ fn of_two_sound_objects_the_one_without_erased_events_stays() {
     let read = |object: String| (life.outside.read(&object).expect("it is there"), object);
     let before: Vec<_> = life.outside.names().into_iter().map(read).collect();
     life.erase();
-    life.wait_erased();
+    eventually("every erasure is done", || life.is_erased());
     let after = life.outside.names();
     before.iter().for_each(|(bytes, object)| life.outside.write(object, bytes));
     life.restore(&life.path(BACKUPS));
     life.cluster.sites[1].start();
-    life.wait("one of the two is removed", || life.outside.names().len() == after.len());
+    eventually("one of the two is removed", || life.outside.names().len() == after.len());
     assert_eq!(life.outside.names(), after);
 }
 
@@ -222,8 +222,9 @@ impl Life {
         self.story.push(what);
     }
 
-    fn wait(&self, what: &str, so: impl Fn() -> bool) {
-        wait(&format!("{what}, after {:?}", self.story), so);
+    /// Says what is awaited after which steps, for the failure message.
+    fn goal(&self, what: &str) -> String {
+        format!("{what}, after {:?}", self.story)
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -267,7 +268,7 @@ impl Life {
     fn archive(&mut self) {
         self.record_step("all is archived".to_owned());
         let all = self.left();
-        self.wait("all is archived", || redundancy(self.node())["archive"].as_u64() >= Some(all));
+        eventually(&self.goal("all is archived"), || redundancy(self.node())["archive"].as_u64() >= Some(all));
         // A damaged object is still listed, and is rewritten before its events leave the disk.
         if !self.is_damaged {
             self.batches.iter_mut().for_each(|copies| copies.archive = true);
@@ -277,7 +278,7 @@ impl Life {
     fn drop_local(&mut self) {
         self.record_step("all leaves the disk for the archive".to_owned());
         self.start(DROP);
-        self.wait("all leaves the disk", || self.node().client().count("case:old") == 0);
+        eventually(&self.goal("all leaves the disk"), || self.node().client().count("case:old") == 0);
         for copies in &mut self.batches {
             copies.disk = false;
             copies.archive = true;
@@ -316,10 +317,6 @@ impl Life {
         members.filter(|member| member["node"] == "site-a" && member["state"] == "done").count() == self.erased.len()
     }
 
-    fn wait_erased(&self) {
-        self.wait("every erasure is done", || self.is_erased());
-    }
-
     fn back_up(&mut self, keep: Option<usize>) {
         let number = self.files.len();
         self.record_step(format!("backup {number}, keep {keep:?}"));
@@ -344,7 +341,7 @@ impl Life {
             return;
         }
         // An erasure would write sound objects meanwhile.
-        self.wait_erased();
+        eventually(&self.goal("every erasure is done"), || self.is_erased());
         self.record_step("every object is damaged for a while".to_owned());
         let damage = |object: String| Some((self.outside.damage(&object)?, object));
         let sound: Vec<_> = self.outside.names().into_iter().filter_map(damage).collect();
@@ -355,7 +352,9 @@ impl Life {
             assert!(here > 0, "the last backup of batch {batch} was removed: {:?}", self.story);
         }
         sound.iter().for_each(|(bytes, object)| self.outside.write(object, bytes));
-        self.wait("the archive is sound", || command(self.node(), &["archive", "verify"]).status.success());
+        eventually(&self.goal("the archive is sound"), || {
+            command(self.node(), &["archive", "verify"]).status.success()
+        });
     }
 
     /// The batches that are in a sound backup.
@@ -451,6 +450,7 @@ impl Life {
         self.cluster.sites[0].dir = self.disk();
         let restored = run(&["restore", &backup.to_string_lossy(), "--data-dir", &self.disk().to_string_lossy()]);
         assert_eq!(restored.status.code(), Some(0), "{:?}: {restored:?}", self.story);
+        let _unsettled = unsettled("erasures come before the node has looked at its cold storage");
         self.start(KEEP);
     }
 
@@ -470,8 +470,8 @@ impl Life {
 
     fn check(&self) {
         let all = self.left();
-        self.wait("every event is found", || archived(&self.node().client()).0 == all);
-        self.wait("every listed object is there", || {
+        eventually(&self.goal("every event is found"), || archived(&self.node().client()).0 == all);
+        eventually(&self.goal("every listed object is there"), || {
             let status = self.node().client().get("/v1/archive", &[("objects", "true")]).expect("reachable").json();
             let there = self.outside.names();
             status["list"]

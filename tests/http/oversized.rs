@@ -6,7 +6,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 use vigil_model::Hash;
-use vigil_tests::{Cluster, Release, releases_are_available};
+use vigil_tests::{Cluster, Release, eventually, releases_are_available};
 
 use crate::inputs::Node;
 use crate::settings_file::Configured;
@@ -143,13 +143,13 @@ fn documents_whose_reading_keeps_ending_the_node_are_set_aside_until_edited() {
     let file = node.path("data/unfinished-documents");
     fs::write(&file, fs::read_to_string(&file).unwrap() + &left.concat()).unwrap();
     node.site.start();
-    node.wait_warning("set aside: 1; `vigil rules show r1`", true);
-    node.wait_warning("route `night`: it is set aside", true);
+    eventually("it warns", || node.has_warning("set aside: 1; `vigil rules show r1`"));
+    eventually("it warns", || node.has_warning("route `night`: it is set aside"));
     assert!(node.get("/v1/rules/r1").to_string().contains("crashed while reading it"));
     assert!(!fs::read_to_string(&file).unwrap().contains("rule 2"), "a finished reading is forgotten");
 
     assert_eq!(node.site.post("/v1/rules", &rules([sigma(1, "f", "y")])).0, 200);
-    node.wait_warning("vigil rules show", false);
+    eventually("the warning is gone", || !node.has_warning("vigil rules show"));
 }
 
 #[test]

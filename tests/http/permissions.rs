@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use expect_test::expect_file;
 use serde_json::{Value, json};
-use vigil_tests::{Client, NodeOptions, NodeProcess};
+use vigil_tests::{Client, NodeOptions, NodeProcess, TIME_LIMIT};
 
 /// How long a stream may be silent before the next route is called.
 const SILENCE: Duration = Duration::from_millis(200);
@@ -60,7 +60,7 @@ fn call_with(node: &NodeProcess, method: &str, path: &str, secret: Option<&str>,
     let mut piece = [0; 64 * 1024];
     loop {
         // The first bytes may take a while, but what follows the headers may never come.
-        let time_limit = if answer.is_empty() { Duration::from_secs(60) } else { SILENCE };
+        let time_limit = if answer.is_empty() { TIME_LIMIT } else { SILENCE };
         stream.set_read_timeout(Some(time_limit)).expect("a socket has a timeout");
         match stream.read(&mut piece) {
             Ok(0) | Err(_) => return String::from_utf8_lossy(&answer).into_owned(),

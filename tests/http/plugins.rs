@@ -7,23 +7,20 @@ use std::net::TcpStream;
 use std::process::Command;
 
 use serde_json::{Value, json};
-use vigil_tests::{free_port, run, vigil_bin};
+use vigil_tests::{eventually, free_port, input, run, unsettled, vigil_bin};
 
 use crate::inputs::through_every_input;
 use crate::settings_file::Configured;
 
-const PLUGINS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../ingest/plugins");
+const PLUGINS: &str = "../ingest/plugins";
 
 fn unruly(more: &str) -> String {
+    let script = input(PLUGINS).join("tests/unruly.py").display().to_string();
     format!(
         "plugins:
-  unruly: {{kind: transform, command: [python3, '{PLUGINS}/tests/unruly.py'], timeout: 5m, env: {{API_TOKEN: tulip}}}}
+  unruly: {{kind: transform, command: [python3, '{script}'], timeout: 5m, env: {{API_TOKEN: tulip}}}}
 {more}"
     )
-}
-
-fn wait_count(node: &Configured, filter: &str, count: u64) {
-    node.site.wait_equal(count, |site| site.client().count(filter));
 }
 
 fn append(node: &Configured, file: &str, text: &str) {
@@ -54,14 +51,14 @@ fn a_transform_applies_to_every_input_and_holds_events_back_while_it_fails() {
     assert!(!node.get("/v1/logging/lines").to_string().contains("crashed with"));
 
     fs::remove_file(node.path("broken")).unwrap();
-    wait_count(&node, "seen:yes", 2);
+    node.site.wait_equal(2, |site| site.client().count("seen:yes"));
     let requests = through_every_input("a", "b");
     for sent in &requests {
         let media_type = if sent.input == "journald" { "application/vnd.fdo.journal" } else { "application/json" };
         let answer = client.post(sent.path, &[("content-type", media_type)], sent.body.as_bytes()).unwrap();
         assert!(answer.status < 300, "{}: {}", sent.path, answer.text);
     }
-    wait_count(&node, "seen:yes", 2 + requests.len() as u64);
+    node.site.wait_equal(2 + requests.len() as u64, |site| site.client().count("seen:yes"));
     assert_eq!(client.count("NOT seen:yes"), 0);
 
     let body = "{\"do\":\"keyed\"}\n{\"do\":\"drop\"}\n".repeat(1_500);
@@ -75,7 +72,7 @@ fn a_transform_applies_to_every_input_and_holds_events_back_while_it_fails() {
     append(&node, "app.log", "released\n");
     node.site.wait_equal("failing", |_| node.get("/v1/plugins")["plugins"][0]["state"].clone());
     node.configure(&sources);
-    wait_count(&node, "released", 1);
+    node.site.wait_equal(1, |site| site.client().count("released"));
 }
 
 #[test]
@@ -84,9 +81,9 @@ fn a_poison_event_is_reported_and_a_hanging_plugin_dies_with_its_node() {
     node.configure(&unruly("sources: {file: {paths: PLACE/app.log, format: ndjson, pipeline: [plugin: unruly]}}"));
     append(&node, "app.log", "{\"do\":\"crash\"}\n{\"do\":\"nothing\"}\n");
     node.site.start();
-    wait_count(&node, "seen:yes OR plugin.name:unruly", 2);
+    node.site.wait_equal(2, |site| site.client().count("seen:yes OR plugin.name:unruly"));
     assert_eq!(node.site.client().count("do:crash"), 0);
-    node.wait_warning("quarantine", true);
+    eventually("it warns", || node.has_warning("quarantine"));
 
     let status = node.get("/v1/plugins");
     let quarantine = status["plugins"][0]["quarantine"].as_str().unwrap();
@@ -104,10 +101,10 @@ fn a_poison_event_is_reported_and_a_hanging_plugin_dies_with_its_node() {
     // A zombie has no command line.
     let has_ended = |pid| fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default().is_empty();
     node.site.wait("the plugin and its child have ended", |_| pids.split(' ').all(has_ended));
-    wait_count(&node, "do:hang", 1);
+    node.site.wait_equal(1, |site| site.client().count("do:hang"));
 
     // The file has outlasted its plugin, and counts even if no stored event matches.
-    node.wait_warning("quarantine", true);
+    eventually("it warns", || node.has_warning("quarantine"));
     let url = &node.site.node().url;
     run(&["privacy", "erase", "--where", "user:ann", "--reason", "test", "--yes", "--url", url]);
     let erasure = || node.get("/v1/privacy/erasures")["erasures"][0].clone();
@@ -136,7 +133,7 @@ fn a_node_that_stops_while_a_transform_is_down_reports_the_loss() {
 fn the_examples_carry_events_from_inputs_to_outputs_across_a_crash() {
     let mut node = Configured::new();
     let rust = json!([fs::canonicalize(vigil_bin().with_file_name("vigil-plugin-example")).unwrap()]);
-    let python = |name: &str| json!(["python3", format!("{PLUGINS}/examples/python/{name}.py")]);
+    let python = |name: &str| json!(["python3", input(PLUGINS).join(format!("examples/python/{name}.py"))]);
     let rows = json!({"database": "shop.db", "query": "select * from notes where id > ? order by id limit 1000"});
     let plugins = json!({
         "rows": {"kind": "input", "command": python("sqlite_rows"), "config": rows},
@@ -170,8 +167,8 @@ forwarders: {{python: {{to: plugin, plugin: python, from_start: true}}, rust: {{
     node.site.kill();
     produce(&node, "new");
     node.site.start();
-    wait_count(&node, "new", 2);
-    wait_count(&node, "old", 2);
+    node.site.wait_equal(2, |site| site.client().count("new"));
+    node.site.wait_equal(2, |site| site.client().count("old"));
     assert_eq!(node.site.client().count("password:hunter2"), 0);
 
     let expected = ["new line EMP-? 14", "new row EMP-? 13", "old line EMP-? 14", "old row EMP-? 13"];
@@ -228,6 +225,7 @@ fn a_good_event_overtakes_those_of_another_sender_that_crash_the_plugin() {
     node.configure(&unruly("pipeline: [plugin: unruly]\nsources: {file: {paths: PLACE/app.log, format: ndjson}}"));
     let poison: Vec<String> = (0..300).map(|n| json!({"do": "crash", "n": n}).to_string() + "\n").collect();
     append(&node, "app.log", &poison.concat());
+    let _unsettled = unsettled("the good event must come while the search goes on");
     node.site.start();
     let starts = || node.get("/v1/plugins")["plugins"][0]["starts"].as_u64().unwrap_or_default();
     node.site.wait("the search has begun", |_| starts() > 2);
@@ -252,8 +250,8 @@ fn a_full_quarantine_holds_back_only_the_connection_with_the_failing_event() {
 
     send(b"{\"do\":\"nothing\"}\n");
     node.site.client().ingest(r#"{"do":"nothing"}"#);
-    wait_count(&node, "seen:yes", 2);
+    node.site.wait_equal(2, |site| site.client().count("seen:yes"));
     assert_eq!(node.site.client().count("plugin.name:unruly"), 0);
     fs::remove_file(node.path("aside")).unwrap();
-    wait_count(&node, "plugin.name:unruly", 1);
+    node.site.wait_equal(1, |site| site.client().count("plugin.name:unruly"));
 }

@@ -3,7 +3,9 @@
 use std::io::Write;
 use std::net::TcpStream;
 
-use crate::inputs::{Node, wait_until};
+use vigil_tests::eventually;
+
+use crate::inputs::Node;
 
 /// Makes ten thousand rows of every event, which takes hours if nothing stops it.
 fn endless() -> String {
@@ -31,17 +33,17 @@ fn a_timeout_or_a_disconnect_ends_the_work_within_a_body() {
     let ended = || metric(&node, "vigil_query_seconds_count");
     let before = ended();
     assert_eq!(node.get("", "/v1/query", &[("q", &endless()), ("timeout", "1s")]).status, 504);
-    wait_until("the work ends after the timeout", || ended() == before + 1);
+    eventually("the work ends after the timeout", || ended() == before + 1);
 
     let body = serde_json::json!({"q": endless(), "timeout": "600s"}).to_string();
     let mut socket = TcpStream::connect(node.process.url.trim_start_matches("http://")).expect("it listens");
     let head = "POST /v1/query HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json";
     write!(socket, "{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len()).expect("it reads");
-    wait_until("the query runs", || metric(&node, "vigil_query_memory_bytes") > 0);
+    eventually("the query runs", || metric(&node, "vigil_query_memory_bytes") > 0);
     assert_eq!(node.process.client().count("i:<10"), 10, "other queries are answered meanwhile");
     drop(socket);
-    wait_until("the work ends after the disconnect", || ended() == before + 3);
-    wait_until("its memory is free", || metric(&node, "vigil_query_memory_bytes") == 0);
+    eventually("the work ends after the disconnect", || ended() == before + 3);
+    eventually("its memory is free", || metric(&node, "vigil_query_memory_bytes") == 0);
 }
 
 #[test]
@@ -68,5 +70,5 @@ fn a_query_beyond_the_memory_budget_fails_in_every_front_end() {
     assert_eq!(node.process.client().count("*"), 6_000);
     assert_eq!(metric(&node, "vigil_query_memory_exceeded_total"), 4);
     assert_eq!(metric(&node, "vigil_query_memory_limit_bytes"), 1 << 20);
-    wait_until("all memory is free", || metric(&node, "vigil_query_memory_bytes") == 0);
+    eventually("all memory is free", || metric(&node, "vigil_query_memory_bytes") == 0);
 }

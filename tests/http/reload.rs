@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::net::{TcpListener, TcpStream};
 
-use vigil_tests::{Client, free_port, run};
+use vigil_tests::{Client, eventually, free_port, run};
 
 use crate::settings_file::Configured;
 
@@ -45,12 +45,12 @@ fn a_reload_that_cannot_open_a_port_changes_nothing() {
         let busy = taken.local_addr().expect("it is bound").port();
         let sources = source("renamed", "loki", port) + &source("added", "loki", added) + &source("busy", input, busy);
         node.configure(&settings("1d", "after", &sources));
-        node.wait_warning(&format!(":{busy}"), true);
+        eventually("it warns", || node.has_warning(&format!(":{busy}")));
         assert_eq!(in_force(&node), before, "{input}");
         assert!(serves_http(port) && !serves_http(added), "{input}");
     }
     node.configure(&settings("1d", "after", &source("renamed", "loki", port)));
-    node.wait_warning("not reloaded", false);
+    eventually("the warning is gone", || !node.has_warning("not reloaded"));
     node.site.wait("all has changed", |_| {
         let after = in_force(&node);
         ["86400", "after", "renamed"].iter().all(|word| after.contains(word))
@@ -93,7 +93,7 @@ fn the_index_works_with_more_memory_than_it_can_use() {
     node.site.start();
     node.site.client().ingest("{\"message\":\"hello\"}\n");
     node.site.node().wait_indexed();
-    node.wait_warning("index", false);
+    eventually("the warning is gone", || !node.has_warning("index"));
 }
 
 #[test]

@@ -2,9 +2,8 @@
 
 use std::io::Read;
 use std::net::TcpStream;
-use std::time::Duration;
 
-use vigil_tests::{NodeOptions, NodeProcess, free_port, run};
+use vigil_tests::{NodeOptions, NodeProcess, TIME_LIMIT, eventually, free_port, run};
 
 const EVENTS: u64 = 100;
 
@@ -50,8 +49,7 @@ fn idle_connections_do_not_use_up_the_file_descriptors() {
         let address = node.url.trim_start_matches("http://");
         let idle: Vec<TcpStream> = (0..300).map(|_| TcpStream::connect(address).expect("reachable")).collect();
         // A client that arrives within the burst may be told to try again.
-        let is_served = |_| node.client().get("/readyz", &[]).is_ok_and(|answer| answer.status == 200);
-        assert!((0..1_000).any(is_served), "{}", node.printed());
+        eventually("a client is served", || node.is_ready());
         ingest_and_count(&node, round * EVENTS);
         assert!(!node.printed().contains("Too many open files"), "{}", node.printed());
         node.kill();
@@ -69,7 +67,7 @@ fn connections_to_a_source_do_not_use_up_the_file_descriptors() {
     let node = NodeProcess::start_with(&place.path().join("data"), &NodeOptions { arguments, ..limited() });
     let idle: Vec<TcpStream> = (0..300).map(|_| TcpStream::connect(("127.0.0.1", port)).expect("reachable")).collect();
     let mut last = idle.last().expect("there are some");
-    last.set_read_timeout(Some(Duration::from_secs(60))).expect("a timeout");
+    last.set_read_timeout(Some(TIME_LIMIT)).expect("a timeout");
     assert_eq!(last.read(&mut [0]).expect("it is closed"), 0);
     ingest_and_count(&node, EVENTS);
     assert!(!node.printed().contains("Too many open files"), "{}", node.printed());

@@ -2,10 +2,10 @@
 //! released.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::{Value, json};
-use vigil_tests::{Client, NodeOptions, NodeProcess, data_size, dir_size};
+use vigil_tests::{Client, NodeOptions, NodeProcess, data_size, dir_size, eventually, throughout};
 
 use crate::archive::command;
 
@@ -39,14 +39,6 @@ fn start(dir: &Path, settings: &str) -> NodeProcess {
     NodeProcess::start_with(dir, &NodeOptions { arguments, ..NodeOptions::default() })
 }
 
-fn wait(what: &str, so: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !so() {
-        assert!(begun.elapsed() < Duration::from_secs(120), "not within two minutes: {what}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
-}
-
 fn shown(client: &Client) -> Value {
     let answer = client.get("/v1/privacy/retention", &[]).expect("reachable").json();
     let classes = answer["classes"].as_array().expect("a list");
@@ -77,12 +69,12 @@ fn expired_events_free_their_disk_space_and_do_not_return() {
     let node = start(&dir, "");
     std::fs::write(dir.with_extension("yaml"), RULES).expect("writable");
     let client = node.client();
-    wait("the old events go", || client.count("*") < 61_000);
-    wait("all of them that fill blocks of their own", || client.count("case:old") == 0);
+    eventually("the old events go", || client.count("*") < 61_000);
+    eventually("all of them that fill blocks of their own", || client.count("case:old") == 0);
     assert_eq!(client.count("case:new"), 1_000);
     assert_complete(&client);
-    wait("the disk falls", || data_size(&dir) < before / 3);
-    wait("days of the index go", || days(&dir) <= 2);
+    eventually("the disk falls", || data_size(&dir) < before / 3);
+    eventually("days of the index go", || days(&dir) <= 2);
     let logs = shown(&client);
     assert_eq!((&logs["age_s"], &logs["records"]), (&json!(3600), &json!(1_000)), "{logs}");
     assert!(logs["retired"].as_u64() >= Some(60_000), "{logs}");
@@ -111,7 +103,7 @@ fn an_age_of_months_or_minutes_deletes_nothing_until_it_is_clarified() {
         let output = command(&node, &[name]);
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
     };
-    wait("the other events go", || client.count("case:old") == 0);
+    eventually("the other events go", || client.count("case:old") == 0);
     assert_eq!(client.count("case:kept"), 100);
     for text in ["status", "doctor"].map(output) {
         assert!(text.contains("`6M` could mean months or minutes, so it deletes nothing"), "{text}");
@@ -121,12 +113,12 @@ fn an_age_of_months_or_minutes_deletes_nothing_until_it_is_clarified() {
     assert!(checked.status.success() && format!("{checked:?}").contains("180d"), "{checked:?}");
 
     std::fs::write(&config, rules("12M")).expect("writable");
-    wait("a new one is refused", || output("status").contains("`12M` could mean months or minutes; write"));
+    eventually("a new one is refused", || output("status").contains("`12M` could mean months or minutes; write"));
     assert_eq!(client.count("case:kept"), 100);
 
     std::fs::write(&config, rules("6m")).expect("writable");
-    wait("the clarified rule deletes", || client.count("case:kept") == 0);
-    wait("the warnings end", || !output("status").contains("months or minutes"));
+    eventually("the clarified rule deletes", || client.count("case:kept") == 0);
+    eventually("the warnings end", || !output("status").contains("months or minutes"));
     assert_eq!(node.stop().code, Some(0));
 }
 
@@ -142,9 +134,9 @@ fn expired_events_leave_the_index_without_a_rebuild() {
     node.wait_indexed();
     let before = dir_size(&dir.join("index"));
     std::fs::write(dir.with_extension("yaml"), RULES.replace("1h", "2s")).expect("writable");
-    wait("the events go", || client.count("*") == 0);
-    wait("their words go", || dir_size(&dir.join("index")) < before / 10);
-    wait("the old days go", || days(&dir) <= 2);
+    eventually("the events go", || client.count("*") == 0);
+    eventually("their words go", || dir_size(&dir.join("index")) < before / 10);
+    eventually("the old days go", || days(&dir) <= 2);
     let metrics = client.get("/metrics", &[]).expect("reachable").text;
     assert!(metrics.contains("\nvigil_index_rebuilds_total 0\n"), "{metrics}");
     let status = client.get("/v1/status", &[]).expect("reachable").json();
@@ -172,15 +164,14 @@ fn a_hold_beats_the_rule_until_it_is_released() {
     let again = client.post("/v1/privacy/holds", &headers, hold.as_bytes()).expect("reachable");
     assert_eq!(again.status, 409, "{}", again.text);
     std::fs::write(dir.with_extension("yaml"), RULES).expect("writable");
-    wait("what lies around it goes", || client.count("case:noise") == 0);
+    eventually("what lies around it goes", || client.count("case:noise") == 0);
     assert_eq!(client.count("case:eve"), 10);
-    wait("the hold is named", || shown(&client)["protected"][0]["by"] == "hold case-7");
-    std::thread::sleep(Duration::from_secs(2));
-    assert_eq!(client.count("case:eve"), 10, "in every retention pass");
+    eventually("the hold is named", || shown(&client)["protected"][0]["by"] == "hold case-7");
+    throughout(Duration::from_secs(2), "no later pass takes the held events", || client.count("case:eve") == 10);
 
     let released = client.delete("/v1/privacy/holds/case-7").expect("reachable");
     assert_eq!(released.status, 200, "{}", released.text);
-    wait("all of it goes", || client.count("*") == 0);
+    eventually("all of it goes", || client.count("*") == 0);
     assert_complete(&client);
     let holds = client.get("/v1/privacy/holds", &[]).expect("reachable").json();
     assert_eq!(holds["holds"][0]["active"], false, "{holds}");
@@ -201,8 +192,8 @@ fn a_keep_rule_extends_retention() {
     ingest(&client, 10..20, "other", 3);
     client.ingest(&batch(20, 10, "new", 0));
     std::fs::write(dir.with_extension("yaml"), rules).expect("writable");
-    wait("a retention pass", || shown(&client)["protected"][0]["by"] == "keep keep 1");
-    wait("the other old events go", || client.count("case:other") == 0);
+    eventually("a retention pass", || shown(&client)["protected"][0]["by"] == "keep keep 1");
+    eventually("the other old events go", || client.count("case:other") == 0);
     assert_eq!(client.count("case:kept"), 10);
     assert_eq!(node.stop().code, Some(0));
 }
@@ -218,8 +209,8 @@ fn events_that_stay_with_kept_ones_are_reported() {
     client.ingest(&format!("{}\n{}", aged(0..2, "kept"), aged(2..9, "other")));
     std::fs::write(dir.with_extension("yaml"), rules).expect("writable");
     let warns = || client.get("/v1/status", &[]).expect("reachable").text.contains("retention cannot delete 7 events");
-    wait("the status warns", warns);
+    eventually("the status warns", warns);
     assert_eq!(shown(&client)["protected"][0]["others"], 7);
     std::fs::write(dir.with_extension("yaml"), "retention: {grace: 0s, logs: {age: 1h}}").expect("writable");
-    wait("the warning goes with the events", || client.count("*") == 0 && !warns());
+    eventually("the warning goes with the events", || client.count("*") == 0 && !warns());
 }

@@ -45,14 +45,13 @@ impl Configured {
         self.site.client().get("/metrics", &[]).expect("the node answers").text
     }
 
-    pub(crate) fn wait_warning(&self, text: &str, is_shown: bool) {
-        self.site.wait(text, |_| self.get("/v1/status")["warnings"].to_string().contains(text) == is_shown);
+    pub(crate) fn has_warning(&self, text: &str) -> bool {
+        self.get("/v1/status")["warnings"].to_string().contains(text)
     }
 
-    /// Waits until the incident of a built-in rule is open, or no longer is.
-    pub(crate) fn wait_incident(&self, rule: &str, is_open: bool) {
-        let line = format!("vigil_member_incident{{member=\"site-a\",rule=\"{rule}\"}} 1");
-        self.site.hurry(rule, |_| self.metrics().contains(&line) == is_open);
+    /// Whether the incident of a built-in rule is open.
+    pub(crate) fn has_incident(&self, rule: &str) -> bool {
+        self.metrics().contains(&format!("vigil_member_incident{{member=\"site-a\",rule=\"{rule}\"}} 1"))
     }
 
     /// Returns the verdict of a check of `vigil doctor`.

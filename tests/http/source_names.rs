@@ -4,9 +4,9 @@ use std::io::Write;
 use std::net::TcpStream;
 
 use serde_json::json;
-use vigil_tests::free_port;
+use vigil_tests::{eventually, free_port};
 
-use crate::inputs::{Node, Sent, through_every_input, wait_until};
+use crate::inputs::{Node, Sent, through_every_input};
 
 const ADDRESS: &str = "192.0.2.7";
 
@@ -44,7 +44,7 @@ fn files_and_sockets_keep_their_name_in_every_format() {
     write!(socket, "{}\0", formats[2].1).expect("the source reads");
     let names = formats.iter().map(|(format, _)| format!("fw-{format}")).chain(["graylog".into(), "staged".into()]);
     let names: Vec<String> = names.collect();
-    wait_until("every source has read its event", || node.process.client().count("*") == names.len() as u64);
+    eventually("every source has read its event", || node.process.client().count("*") == names.len() as u64);
     for name in names {
         assert_eq!(count(&node, &name, ADDRESS), 1, "{name}: {:#?}", node.rows("", "logs", "*"));
     }
@@ -90,7 +90,7 @@ fn a_port_names_the_source_and_a_request_may_name_a_configured_one() {
          firewall: {{input: file, paths: ['PLACE/none.log']}}\n"
     ));
     let second = vigil_tests::Client::new(&format!("http://127.0.0.1:{port}"));
-    wait_until("the port is open", || second.post("/v1/ingest?source=first", &[], b"{\"n\":1}").is_ok());
+    eventually("the port is open", || second.post("/v1/ingest?source=first", &[], b"{\"n\":1}").is_ok());
     assert_eq!(count(&node, "second", "first"), 1);
     node.post("", "/v1/ingest?source=firewall", &json!({"source": ADDRESS}).to_string());
     assert_eq!(count(&node, "firewall", ADDRESS), 1);

@@ -3,13 +3,9 @@
 use std::io::Write;
 use std::net::TcpStream;
 use std::path::Path;
-use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use vigil_tests::{Client, NodeOptions, NodeProcess, files_with, free_port};
-
-/// Timeout for a change of settings to take effect. Generous, since the machine may be busy.
-const TIME_LIMIT: Duration = Duration::from_secs(60);
+use vigil_tests::{Client, NodeOptions, NodeProcess, eventually, files_with, free_port};
 
 fn start(place: &Path, settings: &str) -> NodeProcess {
     std::fs::write(place.join("vigil.yaml"), settings).expect("a file");
@@ -20,14 +16,6 @@ fn start(place: &Path, settings: &str) -> NodeProcess {
 fn send(port: u16, lines: &str) {
     let mut socket = TcpStream::connect(("127.0.0.1", port)).expect("the source listens");
     socket.write_all(lines.as_bytes()).expect("the source reads");
-}
-
-fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
-    let begun = Instant::now();
-    while !holds() {
-        assert!(begun.elapsed() < TIME_LIMIT, "{what}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
 }
 
 fn status(client: &Client) -> Value {
@@ -47,26 +35,25 @@ fn changed_settings_take_effect_whole_or_not_at_all() {
     let node = start(place.path(), &settings(port, "[normalise, scrub]"));
     let client = node.client();
     send(port, "level=debug msg=first\n");
-    wait_until("the first event is found", || client.count("msg:first") == 1);
+    eventually("the first event is found", || client.count("msg:first") == 1);
 
     let file = place.path().join("vigil.yaml");
     std::fs::write(&file, settings(port, "[normalise, scrub, {drop: 'level:debug'}]")).expect("a file");
-    wait_until("events of level debug are dropped", || {
+    eventually("events of level debug are dropped", || {
         send(port, "level=debug msg=second\n");
-        std::thread::sleep(Duration::from_millis(200));
         status(&client)["ingest"]["sources"][0]["dropped"]["drop"].as_u64().is_some_and(|dropped| dropped > 0)
     });
 
     std::fs::write(&file, settings(port, "[normalise, scrubb]")).expect("a file");
     let warned = |status: &Value| status["warnings"].to_string().contains("did you mean `scrub`?");
-    wait_until("the error is reported", || warned(&status(&client)));
+    eventually("the error is reported", || warned(&status(&client)));
     let before = client.count("msg:third");
     send(port, "level=debug msg=third\nlevel=info msg=third\n");
-    wait_until("the settings before stay in force", || client.count("msg:third") == before + 1);
+    eventually("the settings before stay in force", || client.count("msg:third") == before + 1);
     assert_eq!(client.count("msg:third level:debug"), 0);
 
     std::fs::write(&file, settings(port, "[normalise, scrub]")).expect("a file");
-    wait_until("the mistake is forgotten", || !warned(&status(&client)));
+    eventually("the mistake is forgotten", || !warned(&status(&client)));
     node.stop();
 }
 
@@ -112,7 +99,7 @@ fn no_secret_reaches_the_disk_through_any_input() {
     ] {
         client.post(path, &json, body.as_bytes()).expect("the node answers");
     }
-    wait_until("events of all inputs are found", || client.count("*") >= 8);
+    eventually("events of all inputs are found", || client.count("*") >= 8);
     node.wait_indexed();
     // Columns may store a text in pieces, so query results are searched too.
     assert_eq!(client.count(&format!("*{secret}*")), 0);

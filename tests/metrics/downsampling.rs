@@ -1,12 +1,12 @@
 //! Tests that downsampling replaces old samples on all members, and keeps graphs, holds and erasures right.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::json;
 use vigil_tests::remote_write::Series;
-use vigil_tests::{Cluster, Release, Site, TestClock, dir_size, files_with, test_each_release};
+use vigil_tests::{Cluster, Release, Site, TestClock, dir_size, files_with, test_each_release, unsettled};
 
-use crate::erasure::{WHO, erase, selector, wait_for_state};
+use crate::erasure::{WHO, erase, erasure_state, selector};
 
 const MINUTE_MS: i64 = 60_000;
 const HOUR_MS: i64 = 60 * MINUTE_MS;
@@ -21,16 +21,22 @@ fn advance(clock: &TestClock, millis: i64) {
     clock.advance(Duration::from_millis(millis.unsigned_abs()));
 }
 
-/// Waits while hours pass.
-pub(crate) fn wait_hours(site: &Site, clock: &TestClock, what: &str, so: impl Fn(&Site) -> bool) {
+/// Like [`Site::hurry`], but the clock gains half an hour after each attempt.
+#[track_caller]
+pub(crate) fn hurry_by_hours(site: &Site, clock: &TestClock, what: &str, holds: impl Fn(&Site) -> bool) {
     site.wait(what, |site| {
-        if so(site) {
+        if holds(site) {
             return true;
         }
         advance(clock, HOUR_MS / 2);
-        std::thread::sleep(Duration::from_millis(150));
         false
     });
+}
+
+fn retention_passes(site: &Site) -> u64 {
+    let metrics = site.client().get("/metrics", &[]).expect("reachable").text;
+    let passes = metrics.lines().find_map(|line| line.strip_prefix("vigil_worker_rounds_total{worker=\"retention\"} "));
+    passes.expect("the metric exists").parse().expect("a number")
 }
 
 /// An hour of one sample every 15 s, from 1 to 240.
@@ -70,7 +76,7 @@ fn duplicates_merge_and_holds_and_erasures_apply_on_every_member() {
         site.client().remote_write(&[an_hour_of("ann", end), an_hour_of(WHO, end)]);
     }
     for site in &cluster.sites {
-        wait_hours(site, &clock, "the raw samples are gone", |site| stored(site, "ann", end) == DOWNSAMPLED);
+        hurry_by_hours(site, &clock, "the raw samples are gone", |site| stored(site, "ann", end) == DOWNSAMPLED);
     }
     for site in &cluster.sites {
         site.wait("it reaches the held samples", |site| stored(site, "held", end) == 240);
@@ -78,10 +84,10 @@ fn duplicates_merge_and_holds_and_erasures_apply_on_every_member() {
     }
 
     assert_eq!(one.delete("/v1/privacy/holds/case-7").0, 200);
-    wait_hours(one, &clock, "the held samples are gone", |site| stored(site, "held", end) == DOWNSAMPLED);
+    hurry_by_hours(one, &clock, "the held samples are gone", |site| stored(site, "held", end) == DOWNSAMPLED);
     assert!(!files_with(&one.dir, WHO).is_empty(), "else this test could not fail");
     let started = erase(one, json!({"series": selector(WHO), "no_late": true}));
-    wait_for_state(one, &started, "done");
+    one.wait_equal("done", |site| erasure_state(site, &started));
     for site in &cluster.sites[..2] {
         assert_eq!(stored(site, WHO, end), 0);
         assert_eq!(files_with(&site.dir, WHO), Vec::<std::path::PathBuf>::new());
@@ -98,7 +104,7 @@ fn an_erasure_from_a_member_that_was_away_reaches_the_downsampled_series() {
     let agreements = [("q", "control.kind:=compaction.allow"), ("class", "control")];
     let have_agreed =
         |site: &Site| site.client().get("/v1/query", &agreements).expect("reachable").json()["rows"][2].is_object();
-    wait_hours(&cluster.sites[0], &clock, "all have agreed", have_agreed);
+    hurry_by_hours(&cluster.sites[0], &clock, "all have agreed", have_agreed);
     let end = now(&clock) / HOUR_MS * HOUR_MS;
     cluster.sites[0].client().remote_write(&[an_hour_of("ann", end), an_hour_of(WHO, end)]);
     cluster.wait_in_step();
@@ -114,9 +120,9 @@ fn an_erasure_from_a_member_that_was_away_reaches_the_downsampled_series() {
     // It is downsampled with the others, so their result is dated after the erasure.
     advance(&clock, MINUTE_MS);
     author.client().remote_write(&[an_hour_of("bob", end)]);
-    wait_hours(author, &clock, "the raw samples are gone", |site| stored(site, WHO, end) == DOWNSAMPLED);
+    hurry_by_hours(author, &clock, "the raw samples are gone", |site| stored(site, WHO, end) == DOWNSAMPLED);
     away.start();
-    wait_for_state(away, &started, "done");
+    away.wait_equal("done", |site| erasure_state(site, &started));
     for site in &cluster.sites {
         site.wait("the other series is there", |site| stored(site, "ann", end) == DOWNSAMPLED);
         assert_eq!(stored(site, WHO, end), 0);
@@ -135,13 +141,16 @@ fn raw_samples_stay_until_their_replacement_has_a_copy_too() {
     std::fs::write(&ballast, vec![0; 65 << 20]).expect("writable");
     full.wait("it is full", |site| site.post("/v1/ingest", "{}").0 == 507);
 
-    let waits = |site: &Site| {
-        site.client().get("/v1/status", &[]).expect("reachable").text.contains("no other member has fetched")
-    };
-    wait_hours(author, &clock, "it says why it waits", waits);
+    author.wait("it says why it waits", |author| {
+        let _unsettled = unsettled("the full member cannot catch up");
+        let passes = retention_passes(author);
+        advance(&clock, HOUR_MS / 2);
+        author.wait("retention has seen the new time", |author| retention_passes(author) > passes);
+        author.client().get("/v1/status", &[]).expect("reachable").text.contains("no other member has fetched")
+    });
     assert_eq!([author, full].map(|site| stored(site, "ann", end)), [240, 240]);
     std::fs::remove_file(ballast).expect("it is there");
-    wait_hours(full, &clock, "the raw samples are gone", |site| stored(site, "ann", end) == DOWNSAMPLED);
+    hurry_by_hours(full, &clock, "the raw samples are gone", |site| stored(site, "ann", end) == DOWNSAMPLED);
 }
 
 #[test]
@@ -158,24 +167,25 @@ fn raw_samples_in_cold_storage_are_downsampled_too() {
         let status = site.client().get("/v1/privacy/retention", &[]).expect("reachable").json();
         status["classes"].as_array().expect("classes").iter().any(|it| it["class"] == "metrics" && it["records"] == 0)
     };
-    wait_hours(site, &clock, "they leave the disk", has_none_on_disk);
+    hurry_by_hours(site, &clock, "they leave the disk", has_none_on_disk);
     assert_eq!(stored(site, "ann", end), 240);
 
     site.restart_with_settings(&format!("{archive}{AFTER_AN_HOUR}"));
-    wait_hours(site, &clock, "they are replaced", |site| {
+    hurry_by_hours(site, &clock, "they are replaced", |site| {
         stored(site, "ann", end) == DOWNSAMPLED && has_none_on_disk(site)
     });
     assert_totals(site, "ann", end);
 }
 
-test_each_release!(downsampling_waits_for_a_member_of_an_earlier_release);
-fn downsampling_waits_for_a_member_of_an_earlier_release(release: Release) {
+test_each_release!(downsampling_waits_only_for_a_release_that_cannot_read_its_result);
+fn downsampling_waits_only_for_a_release_that_cannot_read_its_result(release: Release) {
     let mut cluster = Cluster::with_settings(&[("new", AFTER_AN_HOUR)]);
     cluster.join_released(release);
     cluster.sites[0].client().remote_write(&[an_hour_of("ann", crate::NOON)]);
     cluster.wait_in_step();
     let status = cluster.sites[0].client().get("/v1/status", &[]).expect("reachable").json();
-    assert!(status["warnings"].to_string().contains("does not downsample its metrics"), "{status}");
+    let is_waiting = status["warnings"].to_string().contains("does not downsample its metrics");
+    assert_eq!(is_waiting, matches!(release, Release::Format5 | Release::Format8), "{status}");
     let old = &cluster.sites[1];
     let has_promql = old.client().get("/api/v1/labels", &[]).expect("reachable").text.contains("__name__");
     if has_promql {
@@ -219,7 +229,7 @@ fn graph(site: &Site, clock: &TestClock, query: &str, start: i64, end: i64) -> V
     let parameters = [("query", query), ("start", &start), ("end", &end), ("step", "1d")];
     let ask = |site: &Site| site.client().prometheus("query_range", &parameters);
     // A node announces its deletions once an hour.
-    wait_hours(site, clock, "the answer is complete", |site| ask(site)["warnings"].is_null());
+    hurry_by_hours(site, clock, "the answer is complete", |site| ask(site)["warnings"].is_null());
     let answer = ask(site);
     let points = answer["data"]["result"][0]["values"].as_array().expect("points");
     points.iter().map(|point| point[1].as_str().and_then(|text| text.parse().ok()).expect("a number")).collect()
@@ -245,13 +255,12 @@ fn live(cluster: &Cluster, clock: &TestClock, service: &mut Service, start: i64,
 
 /// Waits for the upkeep that is due on a day, restarts the node, and returns the size of its data.
 #[expect(clippy::print_stderr, reason = "the manual gives these figures")]
-fn settled_size(site: &mut Site, clock: &TestClock, day: i64) -> u64 {
+fn size_after_upkeep(site: &mut Site, clock: &TestClock, day: i64) -> u64 {
     let expected = 4 * (45 * 1_440 + (day.min(AGE_DAYS + STEP_DAYS) - 45) * 300);
-    wait_hours(site, clock, "old samples are downsampled or gone", |site| indexed_samples(site) < expected);
+    hurry_by_hours(site, clock, "old samples are downsampled or gone", |site| indexed_samples(site) < expected);
     site.stop();
-    let begun = Instant::now();
     site.start();
-    let started_in = begun.elapsed();
+    let started_in = site.node().start_took;
     let size = dir_size(&site.dir);
     eprintln!("day {day}: starts in {started_in:?}, {size} bytes");
     size
@@ -272,7 +281,7 @@ fn a_year_keeps_its_graphs_within_one_percent_and_then_the_disk_levels_off() {
     for day in (STEP_DAYS..=375).step_by(STEP_DAYS as usize) {
         reference.sites[0].client().remote_write(&live(&cluster, &clock, &mut service, start, day));
     }
-    let after_a_year = settled_size(&mut cluster.sites[0], &clock, 375);
+    let after_a_year = size_after_upkeep(&mut cluster.sites[0], &clock, 375);
 
     let queries = [
         "load",
@@ -297,6 +306,6 @@ fn a_year_keeps_its_graphs_within_one_percent_and_then_the_disk_levels_off() {
         live(&cluster, &clock, &mut service, start, day);
     }
     // At the pace of the first year, it would have grown by more than half.
-    let later = settled_size(&mut cluster.sites[0], &clock, 615);
+    let later = size_after_upkeep(&mut cluster.sites[0], &clock, 615);
     assert!(later < after_a_year * 13 / 10, "it grew from {after_a_year} to {later} bytes");
 }

@@ -30,13 +30,9 @@ pub(crate) fn erase(site: &Site, mut wanted: Value) -> Value {
     answer
 }
 
-fn state(site: &Site, started: &Value) -> Value {
+pub(crate) fn erasure_state(site: &Site, started: &Value) -> Value {
     let request = [("request", started["request"].as_str().expect("a request"))];
     site.client().get("/v1/privacy/erasures", &request).expect("reachable").json()["erasures"][0]["state"].clone()
-}
-
-pub(crate) fn wait_for_state(site: &Site, started: &Value, wanted: &str) {
-    site.wait(wanted, |site| state(site, started) == wanted);
 }
 
 pub(crate) fn selector(user: &str) -> String {
@@ -79,10 +75,10 @@ fn erase_a_series_while_members_are_offline(mut cluster: Cluster) {
         json!({"series": 1, "samples": 2, "samples_of_other_times": 0, "unlabelled_values": 1})
     );
     assert_eq!(counts(&cluster.sites[0]), [count_of("bob", 1)]);
-    assert_eq!(state(&cluster.sites[0], &started), "under way");
+    assert_eq!(erasure_state(&cluster.sites[0], &started), "under way");
 
     cluster.sites.iter_mut().skip(1).for_each(Site::start);
-    wait_for_state(&cluster.sites[0], &started, "done");
+    cluster.sites[0].wait_equal("done", |site| erasure_state(site, &started));
     cluster.wait_in_step();
     for site in &cluster.sites {
         assert_no_file_has(site, WHO);
@@ -158,11 +154,11 @@ fn a_hold_keeps_an_exemplar_of_its_series() {
     place_hold(site, "user:=bob");
     let started = erase(site, json!({"where": WHO, "no_late": true}));
     assert_eq!(started["held"], 1, "{started}");
-    wait_for_state(site, &started, "held");
+    site.wait_equal("held", |site| erasure_state(site, &started));
     assert!(!files_with(&site.dir, WHO).is_empty());
 
     assert_eq!(site.delete("/v1/privacy/holds/case-7").0, 200);
-    wait_for_state(site, &started, "done");
+    site.wait_equal("done", |site| erasure_state(site, &started));
     assert_no_file_has(site, WHO);
     assert_eq!(counts(site), [count_of("bob", 1)]);
 }
@@ -177,7 +173,7 @@ fn a_hold_that_the_requester_did_not_know_keeps_the_samples() {
         0 => started = erase(site, json!({"series": selector(WHO), "no_late": true})),
         _ => place_hold(site, &format!("user:={WHO}")),
     });
-    wait_for_state(&cluster.sites[0], &started, "held");
+    cluster.sites[0].wait_equal("held", |site| erasure_state(site, &started));
     assert_eq!(counts(&cluster.sites[1]), [count_of(WHO, 1)]);
 }
 
@@ -197,7 +193,7 @@ fn what_a_cut_off_member_wrote_under_an_erased_definition_goes_too() {
     let started = erase(&cluster.sites[0], json!({"series": selector(WHO), "no_late": true}));
 
     cluster.sites[1].start();
-    wait_for_state(&cluster.sites[0], &started, "done");
+    cluster.sites[0].wait_equal("done", |site| erasure_state(site, &started));
     cluster.wait_in_step();
     for site in &cluster.sites {
         assert_no_file_has(site, TRACE);

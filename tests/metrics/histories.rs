@@ -7,8 +7,8 @@ use vigil_tests::remote_write::Series;
 use vigil_tests::{Cluster, Site, TestClock, files_with};
 
 use crate::NOON;
-use crate::downsampling::wait_hours;
-use crate::erasure::{WHO, count_of, counts, erase, logins, selector, wait_for_state};
+use crate::downsampling::hurry_by_hours;
+use crate::erasure::{WHO, count_of, counts, erase, erasure_state, logins, selector};
 
 fn files_in(site: &Site, folder: &str) -> usize {
     std::fs::read_dir(site.dir.join(folder)).map_or(0, Iterator::count)
@@ -17,10 +17,6 @@ fn files_in(site: &Site, folder: &str) -> usize {
 #[test]
 fn every_day_of_an_imported_year_is_found_on_every_member() {
     let cluster = Cluster::asking_members(&[("site", ""), ("edge", "profile: edge\n")]);
-    // Until then it writes the format that earlier releases can read.
-    cluster.sites[0].wait("it knows the edge node's release", |site| {
-        site.peer("edge").is_some_and(|peer| peer["version"].as_str().is_some_and(|version| !version.is_empty()))
-    });
     let hours = (-4_000..4_000).map(|hour| (NOON + hour * 3_600_000, hour as f64));
     cluster.sites[0].client().remote_write(&[Series::new("level", &[]).samples(hours)]);
     cluster.sites[0].node().wait_indexed();
@@ -45,13 +41,13 @@ fn merged_hours_survive_a_crash_and_lose_an_erased_series() {
         clock.advance(Duration::from_secs(3_600));
     }
     assert_eq!(counts(site), [count_of("ann", 40), count_of("bob", 39), count_of(WHO, 1)]);
-    wait_hours(site, &clock, "36 hours are one file", |site| files_in(site, "index/series/00000") == 5);
+    hurry_by_hours(site, &clock, "36 hours are one file", |site| files_in(site, "index/series/00000") == 5);
     site.kill();
     site.start();
     assert_eq!(counts(site), [count_of("ann", 40), count_of("bob", 39), count_of(WHO, 1)]);
 
     let started = erase(site, json!({"series": selector(WHO), "no_late": true}));
-    wait_for_state(site, &started, "done");
+    site.wait_equal("done", |site| erasure_state(site, &started));
     assert_eq!(files_with(&site.dir, WHO), Vec::<std::path::PathBuf>::new());
     assert_eq!(counts(site), [count_of("ann", 40), count_of("bob", 39)]);
     assert_eq!(site.client().prometheus("label/user/values", &[("start", "0")])["data"], json!(["ann", "bob"]));

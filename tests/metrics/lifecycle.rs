@@ -1,11 +1,13 @@
 //! Tests metrics under retention, and in cold storage, backups and archives.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
 use vigil_tests::remote_write::Series;
-use vigil_tests::{Cluster, Site, files_with, run};
+use vigil_tests::{Cluster, Site, TestClock, files_with, run};
 
 use crate::NOON;
-use crate::erasure::{WHO, count_of, counts, erase, logins, selector, wait_for_state};
+use crate::erasure::{WHO, count_of, counts, erase, erasure_state, logins, selector};
 
 /// Writes a numbering of three blocks, of which only the first has the definition.
 fn write_three(site: &Site, user: &str) {
@@ -26,7 +28,8 @@ fn vigil(arguments: &[&str]) -> String {
 
 #[test]
 fn age_deletes_whole_numberings_except_the_current_one_and_those_that_are_held_or_kept() {
-    let cluster = Cluster::with_settings(&[("author", ""), ("replica", "")]);
+    let clock = TestClock::start();
+    let cluster = Cluster::with_clock(&clock, &[("author", ""), ("replica", "")]);
     let author = &cluster.sites[0];
     author.client().ingest(r#"{"message":"an event"}"#);
     for user in ["ann", "held", "bob", "kept"] {
@@ -38,7 +41,7 @@ fn age_deletes_whole_numberings_except_the_current_one_and_those_that_are_held_o
     author.client().remote_write(&[logins("now", 1)]);
     cluster.wait_in_step();
     // All must expire in the first pass, because the replica learns of later ones only with the next hour's mark.
-    std::thread::sleep(std::time::Duration::from_secs(1));
+    clock.advance(Duration::from_secs(1));
 
     let keep = "[{name: kept, where: 'user:=kept', age: 1d}]";
     author.write_settings(&format!("retention: {{grace: 0s, metrics: {{age: 1s}}, keep: {keep}}}"));
@@ -98,7 +101,7 @@ fn archived_samples_are_reported_missing_fetched_by_vql_and_erased() {
 
     assert!(!files_with(outside, WHO).is_empty(), "else this test could not fail");
     let started = erase(site, json!({"series": selector(WHO), "no_late": true}));
-    wait_for_state(site, &started, "done");
+    site.wait_equal("done", |site| erasure_state(site, &started));
     assert_eq!(files_with(outside, WHO), Vec::<std::path::PathBuf>::new());
     assert_eq!(archived("* | stats count() as n")["rows"], json!([{"n": 4}]));
     assert_eq!(counts(site), [count_of("now", 1)]);

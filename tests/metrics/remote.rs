@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use vigil_model::Timestamp;
 use vigil_tests::remote_write::{Series, now_millis};
 use vigil_tests::spans::Span;
-use vigil_tests::{Answer, Cluster, Release, Site, run, test_each_release};
+use vigil_tests::{Answer, Cluster, Release, Site, accepted, eventually, releases_are_available, run};
 
 use crate::erasure::{WHO, count_of, counts, erase, logins};
 use crate::{NOON, admin_token, token};
@@ -54,10 +54,10 @@ fn whole(site: &Site, question: Question, headers: &[(&str, &str)]) -> Value {
     site.wait_for(&format!("{question:?} is whole"), |site| ask(site, question, headers), Answer::is_whole).json()
 }
 
-#[track_caller]
-fn wait_for_text(site: &Site, question: Question, parts: &[&str]) {
+/// Returns the answer, if it is a success that has all these texts.
+fn answer_with(site: &Site, question: Question, parts: &[&str]) -> Result<Answer, String> {
     let has_all = |answer: &Answer| answer.status == 200 && parts.iter().all(|part| answer.text.contains(part));
-    site.wait_for(&format!("{question:?} says {parts:?}"), |site| ask(site, question, &[]), has_all);
+    accepted(ask(site, question, &[]), has_all).map_err(|answer| format!("for {question:?}: {answer}"))
 }
 
 /// Returns the part of an answer that must not depend on the node.
@@ -121,8 +121,9 @@ fn fill(sites: &[&Site], names: &[&str]) {
     }
 }
 
-/// Waits until every site has all headers, and these have all bodies.
-fn settle(cluster: &Cluster, full: &[usize]) {
+/// Every site must come to have all headers, and these to answer without asking others.
+#[track_caller]
+fn assert_replicated(cluster: &Cluster, full: &[usize]) {
     cluster.wait_same_headers();
     for site in full.iter().map(|site| &cluster.sites[*site]) {
         site.wait("it holds everything", |site| {
@@ -144,7 +145,7 @@ fn calls_made(site: &Site) -> u64 {
 fn an_edge_node_answers_like_a_full_replica_while_one_holder_is_left() {
     let mut cluster = Cluster::asking_members(&[("one", ""), ("two", ""), ("edge", EDGE)]);
     fill(&cluster.sites.iter().collect::<Vec<_>>(), &["one", "two", "edge"]);
-    settle(&cluster, &[0, 1]);
+    assert_replicated(&cluster, &[0, 1]);
     let before = calls_made(&cluster.sites[0]);
     let expected = contents(&cluster.sites[0], QUESTIONS, &[]);
     assert_eq!(calls_made(&cluster.sites[0]), before, "a full replica asks nobody");
@@ -168,11 +169,13 @@ fn an_edge_node_answers_like_a_full_replica_while_one_holder_is_left() {
 
     cluster.sites[1].kill();
     for question in QUESTIONS.iter().filter(|(path, _)| *path != "/api/search") {
-        wait_for_text(&cluster.sites[2], *question, &["no member answered for its", "two"]);
+        eventually("it names the gap", || {
+            answer_with(&cluster.sites[2], *question, &["no member answered for its", "two"])
+        });
     }
     // Had a holder come back between the search for copies and the query itself, a span could count twice.
     let of_holders: Question = ("/v1/query", &[("class", "traces"), ("q", "nowhere | stats count()")]);
-    wait_for_text(&cluster.sites[2], of_holders, &["a span may count twice"]);
+    eventually("it warns of copies", || answer_with(&cluster.sites[2], of_holders, &["a span may count twice"]));
 }
 
 #[test]
@@ -184,7 +187,7 @@ fn a_node_that_has_stopped_fetching_answers_within_the_scope() {
     cluster.sites[1].restart_with_settings("peers: {classes: [logs]}\n");
     cluster.sites[0].client().remote_write(&[logins("ann", 3), logins("cy", 3)]);
     fill(&cluster.sites.iter().collect::<Vec<_>>(), &["one", "two"]);
-    settle(&cluster, &[0]);
+    assert_replicated(&cluster, &[0]);
     let [full, partial] = &cluster.sites[..] else { panic!("two sites") };
     partial.wait_equal([count_of("ann", 3), count_of("bob", 2), count_of("cy", 1)], counts);
     let unscoped = contents(full, QUESTIONS, &[]);
@@ -215,7 +218,7 @@ fn samples_find_their_labels_on_another_holder() {
     let hour = || now_millis() / 3_600_000;
     let first_hour = hour();
     cluster.sites[0].client().remote_write(&[logins("ann", 1), logins("bob", 1)]);
-    settle(&cluster, &[1]);
+    assert_replicated(&cluster, &[1]);
     cluster.sites[1].restart_with_settings(NO_METRICS);
     let between = Timestamp::from_millis(now_millis()).to_string();
     cluster.sites[0].client().remote_write(&[logins("ann", 2), logins("cy", 2)]);
@@ -241,7 +244,9 @@ fn samples_find_their_labels_on_another_holder() {
     cluster.sites[1].stop();
     for site in cluster.running() {
         for question in [("/api/v1/query", &[("query", "logins")][..]), rows] {
-            wait_for_text(site, question, &["the blocks with their labels"]);
+            eventually("it names the labels that it lacks", || {
+                answer_with(site, question, &["the blocks with their labels"])
+            });
         }
     }
 }
@@ -284,8 +289,8 @@ fn an_edge_node_evaluates_rules_on_the_series_of_all_sites() {
     assert_eq!(rules(&cluster.sites[1])[0]["alerts"][0]["state"], "firing", "missing data resolves nothing");
 }
 
-test_each_release!(a_holder_of_an_earlier_release_answers_or_is_named_as_unable);
-fn a_holder_of_an_earlier_release_answers_or_is_named_as_unable(release: Release) {
+/// Returns a cluster of an edge node and a member of a release, which is the only holder left, and the right answers.
+fn edge_and_holder(release: Release) -> (Cluster, Vec<Value>) {
     let mut cluster = Cluster::asking_members(&[("edge", EDGE), ("author", "")]);
     cluster.join_released(release);
     fill(&[&cluster.sites[1]], &["two"]);
@@ -295,13 +300,27 @@ fn a_holder_of_an_earlier_release_answers_or_is_named_as_unable(release: Release
 
     cluster.sites[2].wait("it holds everything", |site| site.peer("author").is_some_and(|it| it["state"] == "in step"));
     cluster.sites[1].stop();
-    match release {
-        Release::Format5 => {
-            for question in [QUESTIONS[0], QUESTIONS[11]] {
-                wait_for_text(&cluster.sites[0], question, &["released runs a release that cannot answer"]);
-            }
-        }
-        Release::Format8 => assert_answers(&cluster.sites[0], &expected, &[]),
+    (cluster, expected)
+}
+
+#[test]
+fn a_holder_of_the_last_release_answers() {
+    if !releases_are_available() {
+        return;
+    }
+    let (cluster, expected) = edge_and_holder(Release::LAST);
+    assert_answers(&cluster.sites[0], &expected, &[]);
+}
+
+#[test]
+fn a_holder_of_a_release_without_remote_queries_is_named_as_unable() {
+    if !releases_are_available() {
+        return;
+    }
+    let (cluster, _) = edge_and_holder(Release::Format5);
+    let reason = "released runs a release that cannot answer";
+    for question in [QUESTIONS[0], QUESTIONS[11]] {
+        eventually("it names the release", || answer_with(&cluster.sites[0], question, &[reason]));
     }
 }
 
@@ -313,7 +332,7 @@ fn cold_storage_that_is_part_of_every_query_changes_no_answer() {
     fill(&[&cluster.sites[0]], &["two"]);
     cluster.sites[0].restart_with_settings("");
     cluster.sites[0].client().remote_write(&[logins("bob", 1)]);
-    settle(&cluster, &[0, 1]);
+    assert_replicated(&cluster, &[0, 1]);
     let expected = contents(&cluster.sites[0], &QUESTIONS[..12], &[]);
     cluster.sites[1].stop();
 
@@ -333,7 +352,7 @@ fn cold_storage_that_is_part_of_every_query_changes_no_answer() {
 
     cluster.sites[1].stop();
     let site = &mut cluster.sites[0];
-    wait_for_text(site, QUESTIONS[0], &["only in cold storage"]);
+    eventually("it names cold storage", || answer_with(site, QUESTIONS[0], &["only in cold storage"]));
     site.restart_with_settings(&archive("query: always"));
     assert_answers(site, &expected, &[]);
     cluster.sites[1].start();
@@ -344,6 +363,6 @@ fn cold_storage_that_is_part_of_every_query_changes_no_answer() {
     std::fs::remove_dir_all(place.path()).expect("removable");
     cluster.sites[0].start();
     for question in [QUESTIONS[0], QUESTIONS[9], QUESTIONS[11]] {
-        wait_for_text(&cluster.sites[0], question, &["archived: "]);
+        eventually("it names the lost objects", || answer_with(&cluster.sites[0], question, &["archived: "]));
     }
 }

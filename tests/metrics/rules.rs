@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use vigil_model::Timestamp;
 use vigil_tests::remote_write::{Series, now_millis};
-use vigil_tests::{Cluster, Receiver, Site, run};
+use vigil_tests::{Cluster, Receiver, Site, input, run};
 
 use crate::{Node, admin_token, token};
 
@@ -61,17 +61,15 @@ fn incidents(site: &Site) -> Vec<Value> {
     all.iter().filter(|incident| incident["alert"].is_object()).cloned().collect()
 }
 
-/// Waits until the incidents of alerts are these, each given as its title, instance and state.
-fn wait_for(site: &Site, expected: &[&str]) {
+/// Returns the title, instance and state of each incident of an alert, sorted.
+fn incident_lines(site: &Site) -> Vec<String> {
     let line = |incident: &Value| {
         let words = [&incident["title"], &incident["labels"]["instance"], &incident["state"]];
         words.iter().filter_map(|word| word.as_str()).collect::<Vec<_>>().join(" ")
     };
-    site.wait(&format!("the incidents are {expected:?}"), |site| {
-        let mut lines: Vec<String> = incidents(site).iter().map(line).collect();
-        lines.sort();
-        lines == expected
-    });
+    let mut lines: Vec<String> = incidents(site).iter().map(line).collect();
+    lines.sort();
+    lines
 }
 
 fn notified(receiver: &Receiver, title: &str) -> Vec<Value> {
@@ -83,12 +81,9 @@ fn rule(site: &Site, name: &str) -> Value {
     get(site, &format!("/api/v1/rules?rule_name[]={name}"))["data"]["groups"][0]["rules"][0].clone()
 }
 
-/// Waits until the site has evaluated the whole group this many more times.
-fn wait_rounds(site: &Site, count: usize) {
-    for _ in 0..count {
-        let before = rule(site, "TooFew")["lastEvaluation"].clone();
-        site.wait("the rules are evaluated", |site| rule(site, "TooFew")["lastEvaluation"] != before);
-    }
+/// Returns when the site last evaluated the whole group.
+fn last_evaluation(site: &Site) -> Value {
+    rule(site, "TooFew")["lastEvaluation"].clone()
 }
 
 #[test]
@@ -96,7 +91,7 @@ fn an_alert_is_one_incident_on_all_nodes_and_is_notified_once_across_a_restart()
     let receiver = Receiver::start();
     let (_place, mut cluster) = watched(2, &receiver);
     set_up(&cluster.sites[0], &[("a", 0.0), ("b", 1.0)]);
-    cluster.sites.iter().for_each(|site| wait_for(site, &["Down a open"]));
+    cluster.sites.iter().for_each(|site| site.wait_equal(["Down a open"], incident_lines));
     let incident = incidents(&cluster.sites[1]).remove(0);
     assert_eq!(incident["rule"], "metrics.hosts/Down");
     assert_eq!(get(&cluster.sites[1], "/v1/incidents?rule=metrics.hosts")["incidents"][0]["id"], incident["id"]);
@@ -111,11 +106,14 @@ fn an_alert_is_one_incident_on_all_nodes_and_is_notified_once_across_a_restart()
 
     cluster.sites[1].stop();
     cluster.sites[1].start();
-    wait_rounds(&cluster.sites[1], 3);
-    wait_for(&cluster.sites[1], &["Down a open"]);
+    for _ in 0..3 {
+        let before = last_evaluation(&cluster.sites[1]);
+        cluster.sites[1].wait("the rules are evaluated again", |site| last_evaluation(site) != before);
+    }
+    cluster.sites[1].wait_equal(["Down a open"], incident_lines);
 
     set_up(&cluster.sites[1], &[("a", 1.0), ("b", 1.0)]);
-    cluster.sites.iter().for_each(|site| wait_for(site, &["Down a resolved"]));
+    cluster.sites.iter().for_each(|site| site.wait_equal(["Down a resolved"], incident_lines));
     cluster.sites[0].wait("it is told of the end", |_| notified(&receiver, "Down") == ["firing", "resolved"]);
 }
 
@@ -220,10 +218,10 @@ fn disabling_a_file_ends_its_incidents_and_series() {
     let (_place, cluster) = watched(1, &receiver);
     let site = &cluster.sites[0];
     set_up(site, &[("a", 1.0)]);
-    wait_for(site, &["TooFew open"]);
+    site.wait_equal(["TooFew open"], incident_lines);
     assert_eq!(site.client().promql("job:up:count"), [r#"job:up:count{job="web"} 1"#]);
     assert!(run(&["rules", "disable", "metrics.hosts", "--url", &site.node().url]).status.success());
-    wait_for(site, &["TooFew resolved"]);
+    site.wait_equal(["TooFew resolved"], incident_lines);
     site.wait("the series have ended", |site| site.client().promql("job:up:count or ALERTS").is_empty());
     assert_eq!(get(site, "/api/v1/rules")["data"]["groups"], json!([]));
 }
@@ -246,7 +244,7 @@ fn the_alerts_of_two_prometheus_servers_are_one_incident_that_ends_with_them() {
     send(&cluster.sites[0], "a", began, began + 600_000);
     send(&cluster.sites[1], "a", began + 7_000, began + 600_000);
     cluster.wait_in_step();
-    cluster.sites.iter().for_each(|site| wait_for(site, &["Full a open"]));
+    cluster.sites.iter().for_each(|site| site.wait_equal(["Full a open"], incident_lines));
     let incident = incidents(&cluster.sites[0]).remove(0);
     assert_eq!(incident["severity"], "medium");
     assert_eq!(incident["alert"]["expr"], "free < 1");
@@ -255,7 +253,7 @@ fn the_alerts_of_two_prometheus_servers_are_one_incident_that_ends_with_them() {
     send(&cluster.sites[1], "a", began + 7_000, now_millis() - 1);
     // Its sender goes away without a word.
     send(&cluster.sites[0], "b", began, now_millis() + 1_000);
-    cluster.sites.iter().for_each(|site| wait_for(site, &["Full a resolved", "Full b resolved"]));
+    cluster.sites.iter().for_each(|site| site.wait_equal(["Full a resolved", "Full b resolved"], incident_lines));
 }
 
 #[test]
@@ -264,7 +262,7 @@ fn erasing_the_events_of_an_alert_takes_its_labels_off_the_incident() {
     let site = &cluster.sites[0];
     let alert = json!([{"labels": {"alertname": "Quota", "instance": "anna"}}]);
     assert_eq!(site.post("/api/v2/alerts", &alert.to_string()).0, 200);
-    wait_for(site, &["Quota anna open"]);
+    site.wait_equal(["Quota anna open"], incident_lines);
     let erased = run(&[
         "privacy",
         "erase",
@@ -277,7 +275,7 @@ fn erasing_the_events_of_an_alert_takes_its_labels_off_the_incident() {
         &site.node().url,
     ]);
     assert!(erased.status.success(), "{erased:?}");
-    wait_for(site, &["Quota open"]);
+    site.wait_equal(["Quota open"], incident_lines);
     assert!(!incidents(site)[0].to_string().contains("anna"));
 }
 
@@ -296,6 +294,6 @@ fn a_caller_who_sees_only_some_series_sees_no_rules_and_no_alerts() {
 
 #[test]
 fn the_rules_about_vigil_itself_are_valid() {
-    let linted = run(&["rules", "lint", concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/prometheus/alerts.yml")]);
+    let linted = run(&["rules", "lint", &input("../deploy/prometheus/alerts.yml").to_string_lossy()]);
     assert!(linted.status.success() && linted.stdout.is_empty(), "{linted:?}");
 }

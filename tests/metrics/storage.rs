@@ -4,7 +4,10 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicI64, Ordering};
 
 use vigil_tests::remote_write::{PATH, Series, V1_HEADERS, v1_body};
-use vigil_tests::{Client, Cluster, NodeOptions, NodeProcess, Release, Site, files_with, test_each_release, vigil_bin};
+use vigil_tests::{
+    Client, Cluster, NodeOptions, NodeProcess, Release, Site, eventually, files_with, test_each_release, unsettled,
+    vigil_bin,
+};
 
 use super::NOON;
 
@@ -25,10 +28,6 @@ fn totals(client: &Client) -> Option<[f64; 2]> {
         answer["warnings"].is_null().then_some(value)
     });
     Some([count?, sum?])
-}
-
-fn wait_for_totals(site: &Site, expected: [f64; 2]) {
-    site.wait("it has all samples, and no warnings", |site| totals(&site.client()) == Some(expected));
 }
 
 fn with_variable(name: &str, value: &str) -> NodeOptions {
@@ -70,6 +69,7 @@ fn a_kill_in_the_middle_of_writes_loses_no_acknowledged_sample() {
     for round in 1..=3 {
         let node = NodeProcess::start(&dir);
         let client = node.client();
+        let earlier = acknowledged.lock().expect("no panic").len();
         let write_until_killed = || loop {
             let n = next.fetch_add(1, Ordering::Relaxed);
             let series = Series::new("gauge", &[("n", &(n % 7).to_string())]).sample(NOON - n, n as f64);
@@ -81,9 +81,9 @@ fn a_kill_in_the_middle_of_writes_loses_no_acknowledged_sample() {
         };
         std::thread::scope(|scope| {
             let writers = [(); 3].map(|()| scope.spawn(write_until_killed));
-            while acknowledged.lock().expect("no panic").len() < round * 30 && !writers[0].is_finished() {
-                std::thread::sleep(std::time::Duration::from_millis(1));
-            }
+            eventually("more samples are acknowledged", || {
+                acknowledged.lock().expect("no panic").len() >= earlier + round * 30 || writers[0].is_finished()
+            });
             node.kill();
         });
         // The next crash then finds segments as well.
@@ -106,7 +106,7 @@ fn a_lost_or_damaged_index_is_rebuilt() {
     let site = &mut cluster.sites[0];
     for run in 0..2 {
         site.client().remote_write(&[gauge(NOON + run, 2.0)]);
-        wait_for_totals(site, [run as f64 + 1.0, run as f64 * 2.0 + 2.0]);
+        site.wait_equal(Some([run as f64 + 1.0, run as f64 * 2.0 + 2.0]), |site| totals(&site.client()));
         site.stop();
         site.start();
     }
@@ -120,10 +120,11 @@ fn a_lost_or_damaged_index_is_rebuilt() {
     for mishap in mishaps {
         site.stop();
         mishap(&site.dir);
+        let _unsettled = unsettled("the first answer comes while the index is rebuilt");
         site.start();
         let first = totals(&site.client());
         assert!(first.is_none_or(|first| first == [2.0, 4.0]), "a wrong answer without a warning: {first:?}");
-        wait_for_totals(site, [2.0, 4.0]);
+        site.wait_equal(Some([2.0, 4.0]), |site| totals(&site.client()));
     }
     site.stop();
     assert_eq!(segments(&site.dir).len(), 2, "the replaced files are gone");
@@ -134,14 +135,14 @@ fn encryption_leaves_no_label_in_any_file() {
     let mut cluster = Cluster::start(1);
     let site = &mut cluster.sites[0];
     site.client().remote_write(&[gauge(NOON, 1.0)]);
-    wait_for_totals(site, [1.0, 1.0]);
+    site.wait_equal(Some([1.0, 1.0]), |site| totals(&site.client()));
     site.stop();
     assert!(!files_with(&site.dir.join("index/series"), WORD).is_empty(), "else this test would prove nothing");
 
     site.set("VIGIL_ENCRYPTION_KEY", &"07".repeat(32));
     site.start();
     site.client().remote_write(&[gauge(NOON + 1, 1.0)]);
-    wait_for_totals(site, [2.0, 2.0]);
+    site.wait_equal(Some([2.0, 2.0]), |site| totals(&site.client()));
     site.wait("the older data is encrypted", |site| status(site)["storage"]["encryption"] == "on");
     site.stop();
     assert_eq!(files_with(&site.dir, WORD), Vec::<PathBuf>::new());
@@ -163,6 +164,7 @@ fn series_keep_their_places_within_the_limit_after_a_crash() {
     let series = |name: &str| Series::new(name, &[("__replica__", "a")]).sample(NOON, 1.0);
     site.client().remote_write(&[series("first"), series("second")]);
     site.kill();
+    let _unsettled = unsettled("the limit must hold from the first request on");
     site.start();
     let refused = site.client().try_remote_write(&[series("third")], &[]);
     assert_eq!(refused.status, 400, "{}", refused.text);
@@ -197,7 +199,7 @@ fn sites_agree_on_duplicates_in_whichever_order_they_arrive() {
             site.client().remote_write(&[gauge(-HOUR, 100.0)]);
         }
     });
-    cluster.sites.iter().for_each(|site| wait_for_totals(site, [3.0, 131.0]));
+    cluster.sites.iter().for_each(|site| site.wait_equal(Some([3.0, 131.0]), |site| totals(&site.client())));
 }
 
 #[test]
@@ -222,7 +224,7 @@ fn a_site_that_joins_late_gets_the_samples_of_merged_blocks() {
     (0..100).for_each(|n| cluster.sites[0].client().remote_write(&[gauge(NOON + n, 0.5)]));
     cluster.sites[0].node().wait_merged();
     cluster.join_with_settings("site-b", "");
-    wait_for_totals(&cluster.sites[1], [100.0, 50.0]);
+    cluster.sites[1].wait_equal(Some([100.0, 50.0]), |site| totals(&site.client()));
 }
 
 test_each_release!(an_earlier_release_passes_samples_on_and_shows_them_after_its_upgrade);

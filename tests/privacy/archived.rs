@@ -1,9 +1,9 @@
 //! Tests erasing a person whose events have moved to cold storage.
 
 use serde_json::json;
-use vigil_tests::{Cluster, Site};
+use vigil_tests::{Cluster, Site, eventually, unsettled};
 
-use crate::{WHO, about_the_person, erase, files_with, filter, wait, wait_done};
+use crate::{WHO, about_the_person, done_on, erase, files_with, filter, request_of};
 
 fn event_of_the_person() -> String {
     format!("{{\"time\":\"2025-01-02T00:00:00Z\",\"user\":\"{WHO}\"}}\n")
@@ -29,7 +29,7 @@ fn an_erasure_reaches_the_archive() {
     client.ingest(&neighbours());
     client.ingest(&event_of_the_person());
     client.ingest(&neighbours());
-    wait("the events go", || client.count("*") == 0);
+    eventually("the events go", || client.count("*") == 0);
     assert!(!files_with(&outside, WHO).is_empty(), "else this test could not fail");
 
     // The leftover of a crash while an object is written.
@@ -39,7 +39,7 @@ fn an_erasure_reaches_the_archive() {
     // The event is only in cold storage. It is found there, and erased before the receipt.
     let answer = erase(site, &about_the_person());
     assert_eq!(answer["events"], 1, "{answer}");
-    wait_done(site, answer["request"].as_str().expect("a request"), &["site-a"]);
+    site.wait_equal(["site-a"], |site| done_on(site, request_of(&answer)));
     assert_eq!(files_with(&outside, WHO), Vec::<std::path::PathBuf>::new());
 
     let ask = |q: &str| client.get("/v1/query", &[("q", q), ("archive", "true")]).expect("reachable").json();
@@ -61,10 +61,13 @@ fn an_erasure_removes_an_object_that_was_replaced_but_is_still_there() {
     let cluster = Cluster::with_settings(&[("site-a", &settings)]);
     let site = &cluster.sites[0];
     site.client().ingest(&(event_of_the_person() + &neighbours()));
-    wait("the events go", || site.client().count("*") == 0);
+    eventually("the events go", || site.client().count("*") == 0);
     let object = files_with(outside.path(), WHO).remove(0);
     let bytes = std::fs::read(&object).expect("readable");
-    let erase_all = |wanted| wait_done(site, erase(site, &wanted)["request"].as_str().expect("a request"), &["site-a"]);
+    let erase_all = |wanted| {
+        let answer = erase(site, &wanted);
+        site.wait_equal(["site-a"], |site| done_on(site, request_of(&answer)));
+    };
 
     erase_all(json!({ "where": "n:=7", "reason": "request 16" }));
     std::fs::write(&object, bytes).expect("writable");
@@ -107,7 +110,10 @@ fn an_erasure_on_a_restored_node_erases_no_other_events() {
     let restored = vigil_tests::run(&["restore", &text("backups"), "--data-dir", &text("restored")]);
     assert!(restored.status.success(), "{restored:?}");
     cluster.sites[0].dir = path("restored");
-    cluster.sites[0].start();
+    {
+        let _unsettled = unsettled("the erasure comes before the node has looked at its cold storage");
+        cluster.sites[0].start();
+    }
 
     let site = &cluster.sites[0];
     let answer = erase(site, &about_the_person());
@@ -116,7 +122,7 @@ fn an_erasure_on_a_restored_node_erases_no_other_events() {
     assert_eq!(files_with(&path("outside"), "VIGIL"), objects, "and nothing takes its place");
     cluster.sites[1].start();
     let site = &cluster.sites[0];
-    wait_done(site, &request, &["site-a"]);
+    site.wait("it is done here", |site| done_on(site, &request).iter().any(|name| name == "site-a"));
     assert_eq!(files_with(&path("outside"), WHO), Vec::<std::path::PathBuf>::new());
     let asked = [("q", "* | stats count() as n"), ("archive", "true")];
     let found = site.client().get("/v1/query", &asked).expect("reachable").json();
@@ -159,7 +165,7 @@ fn events_held_only_in_the_archive_are_erased_on_release() {
     });
     assert!(!files_with(&outside, WHO).is_empty(), "it is held");
     assert_eq!(site.delete("/v1/privacy/holds/case-7").0, 200);
-    wait("the bytes go", || files_with(&outside, WHO).is_empty());
+    eventually("the bytes go", || files_with(&outside, WHO).is_empty());
 }
 
 #[test]
@@ -192,7 +198,7 @@ fn a_hold_that_comes_after_the_disk_was_erased_keeps_nothing_in_the_archive() {
     let hold = json!({"name": "case-7", "filter": filter(), "reason": "a court"}).to_string();
     assert_eq!(site.post("/v1/privacy/holds", &hold).0, 200);
     std::fs::rename(&away, &outside).expect("writable");
-    wait_done(site, answer["request"].as_str().expect("a request"), &["site-a"]);
+    site.wait_equal(["site-a"], |site| done_on(site, request_of(&answer)));
     site.wait("no erasure is pending", |site| has_pending(site, 0));
     assert_eq!(files_with(&outside, WHO), Vec::<std::path::PathBuf>::new());
 }

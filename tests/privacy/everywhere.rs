@@ -1,8 +1,8 @@
 //! Tests erasing a person on three nodes, one of which is offline at the time.
 
-use vigil_tests::Cluster;
+use vigil_tests::{Cluster, unsettled};
 
-use crate::{WHO, about_the_person, erase, events, files_with, filter, members, wait_done};
+use crate::{WHO, about_the_person, done_on, erase, events, files_with, filter, members};
 
 const EVENTS: u64 = 30_000;
 const EVERY: u64 = 300;
@@ -64,7 +64,7 @@ fn a_person_is_erased_on_all_nodes_though_one_is_away() {
     let request = erase(site, &about_the_person())["request"].as_str().expect("a request").to_owned();
     assert_eq!(site.client().count(&filter()), 0, "at once, where it was asked for");
     assert_eq!(site.client().count("request"), EVENTS - ABOUT);
-    wait_done(site, &request, &["site-a", "site-b"]);
+    site.wait_equal(["site-a", "site-b"], |site| done_on(site, &request));
     assert!(members(site, &request).contains(&("site-c".to_owned(), "waiting".to_owned())));
     for site in &cluster.sites[..2] {
         assert_eq!(files_with(&site.dir, WHO), Vec::<std::path::PathBuf>::new());
@@ -77,10 +77,13 @@ fn a_person_is_erased_on_all_nodes_though_one_is_away() {
     let report = vigil_tests::run(&["--url", &url, "privacy", "report", &filter(), "--json"]);
     assert!(String::from_utf8_lossy(&report.stdout).contains("\"events\":0"), "{report:?}");
 
-    cluster.sites[2].start();
+    {
+        let _unsettled = unsettled("its first answer must already hide the events");
+        cluster.sites[2].start();
+    }
     assert_eq!(cluster.sites[2].client().count(&filter()), 0, "it receives the request before it shows anything");
     for site in &cluster.sites {
-        wait_done(site, &request, &["site-a", "site-b", "site-c"]);
+        site.wait_equal(["site-a", "site-b", "site-c"], |site| done_on(site, &request));
     }
     cluster.wait_in_step();
     check(&cluster);

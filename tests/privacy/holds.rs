@@ -4,7 +4,7 @@
 use serde_json::{Value, json};
 use vigil_tests::{Cluster, Site};
 
-use crate::{WHO, erase, events, filter, wait_done};
+use crate::{WHO, done_on, erase, events, filter, request_of};
 
 fn rows(site: &Site, class: &str) -> String {
     site.client().get("/v1/query", &[("q", "*"), ("class", class), ("limit", "1000")]).expect("reachable").text
@@ -43,7 +43,7 @@ fn a_filter_is_encrypted_while_it_holds_and_erased_at_the_release() {
     }
 
     assert_eq!(b.delete("/v1/privacy/holds/case-7").0, 200);
-    wait_done(a, request["request"].as_str().expect("an id"), &both);
+    a.wait_equal(both, |site| done_on(site, request_of(&request)));
     for site in [a, b] {
         site.wait("the held events go", |site| site.client().count("*") == 0);
         site.wait("the filter goes", |site| holds(site)[0]["filter"] == "(erased)");
@@ -60,7 +60,8 @@ fn a_release_erases_the_filter_and_one_in_clear_text_is_marked() {
         assert_eq!(site.delete(&format!("/v1/privacy/holds/{name}")).0, 200);
         placed
     };
-    wait_done(site, place("encrypted", false)["id"].as_str().expect("an id"), &["site-a"]);
+    let released = place("encrypted", false);
+    site.wait_equal(["site-a"], |site| done_on(site, released["id"].as_str().expect("an id")));
     assert!(!rows(site, "audit").contains("hold.encrypted_filter"));
     place("clear", true);
     let clear = &holds(site)[1];

@@ -10,8 +10,6 @@ mod remains;
 mod restored;
 mod unequal;
 
-use std::time::{Duration, Instant};
-
 use serde_json::{Value, json};
 use vigil_tests::{Site, files_with};
 
@@ -39,6 +37,11 @@ fn erase(site: &Site, wanted: &Value) -> Value {
     answer
 }
 
+/// Returns the id of the request in the response of [`erase`].
+fn request_of(answer: &Value) -> &str {
+    answer["request"].as_str().expect("a request")
+}
+
 /// The state of a request on every member that a site knows: (name, state), by name.
 fn members(site: &Site, request: &str) -> Vec<(String, String)> {
     let answer = site.client().get("/v1/privacy/erasures", &[("request", request)]).expect("reachable").json();
@@ -49,21 +52,9 @@ fn members(site: &Site, request: &str) -> Vec<(String, String)> {
     members
 }
 
-/// Waits until a site sees a request as done on these members.
-fn wait_done(site: &Site, request: &str, names: &[&str]) {
-    site.wait("receipts", |site| {
-        let members = members(site, request);
-        names.iter().all(|name| members.iter().any(|(node, state)| node == name && state == "done"))
-    });
-}
-
-/// Waits until the condition holds.
-fn wait(what: &str, so: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !so() {
-        assert!(begun.elapsed() < Duration::from_secs(120), "not within two minutes: {what}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+/// Returns the sorted names of the members on which a site sees a request as done.
+fn done_on(site: &Site, request: &str) -> Vec<String> {
+    members(site, request).into_iter().filter(|(_, state)| state == "done").map(|(name, _)| name).collect()
 }
 
 /// Returns an erasure request for the person whose filter is not kept for late events.

@@ -1,9 +1,9 @@
 //! Tests erasing many people who share blocks in quick succession, on three nodes of which one is offline for a while.
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Site};
+use vigil_tests::{Cluster, Site, eventually, unsettled};
 
-use crate::{erase, files_with, wait, wait_done};
+use crate::{done_on, erase, files_with};
 
 const PEOPLE: usize = 12;
 const EVENTS_EACH: usize = 3;
@@ -46,13 +46,18 @@ fn erasures_that_overlap_in_time_and_in_blocks_erase_everything() {
     cluster.sites[2].stop();
     let here: Vec<&Site> = cluster.running().collect();
     let mut requests: Vec<String> = (0..PEOPLE / 2).map(|person| erase_person(&here, person)).collect();
-    cluster.sites[2].start();
-    wait("the nodes are in sync", || cluster.sites[2].peer("site-a").is_some_and(|it| it["state"] == "in step"));
+    {
+        let _unsettled = unsettled("more erasures come while it works on the earlier ones");
+        cluster.sites[2].start();
+    }
+    eventually("the nodes are in sync", || cluster.sites[2].peer("site-a").is_some_and(|it| it["state"] == "in step"));
     let all: Vec<&Site> = cluster.running().collect();
     requests.extend((PEOPLE / 2..PEOPLE).map(|person| erase_person(&all, person)));
 
     for site in &cluster.sites {
-        requests.iter().for_each(|request| wait_done(site, request, &["site-a", "site-b", "site-c"]));
+        requests
+            .iter()
+            .for_each(|request| site.wait_equal(["site-a", "site-b", "site-c"], |site| done_on(site, request)));
         assert_eq!(site.client().rows("* | stats count() as n by who"), Vec::<Value>::new());
         assert_eq!(ids.iter().filter(|id| shows(site, id)).count(), 0);
         assert_eq!(files_with(&site.dir, "q8wz5n"), Vec::<std::path::PathBuf>::new());

@@ -1,11 +1,11 @@
 //! Tests that an erasure waits for, or names, the data that it cannot destroy.
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Site, run};
+use vigil_tests::{Cluster, Site, input, run};
 
-use crate::{WHO, about_the_person, erase, events, filter, wait_done};
+use crate::{WHO, about_the_person, done_on, erase, events, filter, request_of};
 
-const UNRULY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../ingest/plugins/tests/unruly.py");
+const UNRULY: &str = "../ingest/plugins/tests/unruly.py";
 
 fn get(site: &Site, path: &str) -> Value {
     site.client().get(path, &[]).expect("reachable").json()
@@ -15,7 +15,8 @@ fn get(site: &Site, path: &str) -> Value {
 fn an_erasure_waits_for_the_quarantine_of_another_member() {
     let place = tempfile::tempdir().expect("a place for tests");
     let file = place.path().join("aside.ndjson");
-    let plugin = json!({"kind": "transform", "command": ["python3", UNRULY], "timeout": "5m", "quarantine": file});
+    let plugin =
+        json!({"kind": "transform", "command": ["python3", input(UNRULY)], "timeout": "5m", "quarantine": file});
     let settings = json!({"plugins": {"unruly": plugin}, "pipeline": [{"plugin": "unruly"}]});
     let mut cluster = Cluster::with_settings(&[("hq", ""), ("shop", &settings.to_string())]);
     let poison = json!({"do": "crash", "user": WHO}).to_string();
@@ -130,7 +131,7 @@ fn a_receipt_names_the_backups_of_every_member_until_they_are_replaced() {
     rename("off-site", "unmounted");
 
     let started = erase(a, &about_the_person());
-    wait_done(a, started["request"].as_str().expect("an id"), &["site-a", "site-b"]);
+    a.wait_equal(["site-a", "site-b"], |site| done_on(site, request_of(&started)));
     let named = remains(a);
     assert!(named.contains(&daily) && named.contains(&off_site), "{named}");
 
@@ -155,7 +156,7 @@ fn removing_the_node_with_the_filter_says_that_late_events_stay() {
         |b| {
             let started = erase(b, &json!({"where": format!("n:={}", number.get()), "reason": "request 17"}));
             number.set(number.get() + 1);
-            wait_done(a, started["request"].as_str().expect("an id"), &["site-a", "site-b"]);
+            a.wait_equal(["site-a", "site-b"], |site| done_on(site, request_of(&started)));
             started
         },
         |started| started["members_search"] == false,
@@ -186,7 +187,7 @@ fn a_node_joins_only_when_its_erasures_are_finished() {
     let (_, refusal) = shop.join(&ticket);
     assert_eq!(refusal["error"]["code"], "erasure_unfinished", "{refusal}");
     std::fs::rename(&unmounted, &store).expect("it is there");
-    wait_done(shop, started["request"].as_str().expect("an id"), &["shop"]);
+    shop.wait_equal(["shop"], |site| done_on(site, request_of(&started)));
     shop.wait_equal(200, |shop| shop.join(&ticket).0);
 }
 
@@ -200,7 +201,7 @@ fn a_receipt_names_what_a_member_of_an_earlier_release_misses() {
     let site = &cluster.sites[0];
     site.client().ingest(&events(0..20, 10));
     let started = erase(site, &json!({"where": filter(), "classes": ["logs"], "reason": "request 17"}));
-    wait_done(site, started["request"].as_str().expect("an id"), &["site-a", "released"]);
+    site.wait_equal(["released", "site-a"], |site| done_on(site, request_of(&started)));
     let named = remains(site);
     assert!(named.contains("any backups of released") && named.contains("quarantine"), "{named}");
 }

@@ -1,9 +1,9 @@
 //! Tests what a node shows and reports after it is restored from a backup that predates an erasure.
 
 use serde_json::Value;
-use vigil_tests::{Cluster, Site, run};
+use vigil_tests::{Cluster, Site, run, unsettled};
 
-use crate::{about_the_person, erase, events, filter, wait_done};
+use crate::{about_the_person, done_on, erase, events, filter};
 
 const EVENTS: u64 = 3_000;
 const EVERY: u64 = 100;
@@ -39,7 +39,7 @@ fn a_restored_node_warns_of_unknown_erasures_or_applies_them_before_it_serves() 
     vigil(&["backup", &path("backups"), "--with-identity", "--url", &url]);
 
     let request = erase(&cluster.sites[0], &about_the_person())["request"].as_str().expect("a request").to_owned();
-    wait_done(&cluster.sites[0], &request, &["site-a", "site-b"]);
+    cluster.sites[0].wait_equal(["site-a", "site-b"], |site| done_on(site, &request));
     let url = cluster.sites[0].node().url.clone();
     vigil(&["export", "--format", "native", "--class", "control", "-o", &path("control.vigil"), "--url", &url]);
     #[cfg(unix)]
@@ -58,6 +58,7 @@ fn a_restored_node_warns_of_unknown_erasures_or_applies_them_before_it_serves() 
         let more: Vec<&str> = erasures.iter().flat_map(|from| ["--erasures", from.as_str()]).collect();
         vigil(&[&["restore", &path("backups"), "--data-dir", &path(name)], more.as_slice()].concat());
         cluster.sites[1].dir = place.path().join(name);
+        let _unsettled = unsettled("its first answer must already be right");
         cluster.sites[1].start();
         let site = &cluster.sites[1];
         let shown = if erasures.is_some() { 0 } else { EVENTS / EVERY };

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 use vigil_tests::{Cluster, Site, dated_events};
 
-use crate::{WHO, erase, files_with};
+use crate::{WHO, erase, files_with, request_of};
 
 const DAY: i64 = 86_400;
 const SEVEN_DAYS: &str = "retention: {grace: 0s, logs: {age: 7d}}\n";
@@ -16,23 +16,24 @@ fn filter() -> String {
 
 fn request_erasure(site: &Site) -> String {
     let answer = erase(site, &json!({ "where": filter(), "reason": "request 17", "no_late": true }));
-    answer["request"].as_str().expect("a request").to_owned()
+    request_of(&answer).to_owned()
 }
 
 fn status(site: &Site, request: &str) -> Value {
     site.client().get("/v1/privacy/erasures", &[("request", request)]).expect("reachable").json()["erasures"][0].clone()
 }
 
-fn wait_all_done(site: &Site, request: &str) {
-    site.wait("the erasure is done", |site| status(site, request)["state"] == "done");
+fn state(site: &Site, request: &str) -> Value {
+    status(site, request)["state"].clone()
 }
 
-/// Waits until the status names something that was not reached, and returns it.
-fn wait_unreached(site: &Site, request: &str, what: &str) -> Value {
-    site.wait("the obstacle is named", |site| status(site, request)["members"].to_string().contains(what));
+/// The request must come to name something that it has not reached, stay under way, and cause a warning.
+#[track_caller]
+fn assert_held_up_by(site: &Site, request: &str, obstacle: &str) {
+    site.wait("the obstacle is named", |site| status(site, request)["members"].to_string().contains(obstacle));
     let node = site.client().get("/v1/status", &[]).expect("reachable").json();
     assert!(node["warnings"].to_string().contains(request), "{node}");
-    status(site, request)
+    assert_eq!(state(site, request), "under way");
 }
 
 /// Returns `hq` with 100 events of the person, and `small` with the newest 10 of them.
@@ -84,7 +85,7 @@ fn a_member_that_was_offline_searches_when_it_returns_but_spares_later_events() 
     cluster.sites[0].start();
     cluster.sites[0].client().ingest(&dated_events(100..103, WHO, 0));
     cluster.sites[1].start();
-    wait_all_done(&cluster.sites[1], &request);
+    cluster.sites[1].wait_equal("done", |site| state(site, &request));
     assert_eq!(cluster.sites[0].client().count(&filter()), 3, "only those sent after the request");
 }
 
@@ -110,7 +111,7 @@ fn members_that_each_hold_a_part_finish_together() {
     let cluster = Cluster::with_settings(&[("a", own_only), ("b", own_only), ("c", own_only)]);
     cluster.sites[1..].iter().for_each(|site| drop(site.client().ingest(&dated_events(0..7, WHO, 0))));
     let request = request_erasure(&cluster.sites[0]);
-    wait_all_done(&cluster.sites[0], &request);
+    cluster.sites[0].wait_equal("done", |site| state(site, &request));
     assert_eq!(status(&cluster.sites[0], &request)["events"], 14);
     cluster.sites.iter().for_each(|site| assert_eq!(files_with(&site.dir, WHO), Vec::<PathBuf>::new()));
 }
@@ -120,7 +121,7 @@ fn late_events_are_erased_where_the_requester_does_not_see_them() {
     let cluster = Cluster::with_settings(&[("hq", ""), ("blind", "peers: {classes: none}\n")]);
     let [hq, blind] = &cluster.sites[..] else { panic!("two sites") };
     let answer = erase(blind, &json!({ "where": filter(), "reason": "request 17" }));
-    wait_all_done(blind, answer["request"].as_str().expect("a request"));
+    blind.wait_equal("done", |site| state(site, request_of(&answer)));
     assert_eq!(files_with(&hq.dir, WHO), Vec::<PathBuf>::new(), "it keeps the filter encrypted");
     hq.client().ingest(&(dated_events(0..7, WHO, 0) + &dated_events(0..3, "other", 0)));
     hq.wait("the late events go", |site| site.client().count("*") == 3);
@@ -131,7 +132,7 @@ fn late_events_are_erased_on_a_member_that_joins_after_the_search() {
     let blind = "peers: {classes: none}\n";
     let mut cluster = Cluster::with_settings(&[("hq", blind), ("shop", blind)]);
     let answer = erase(&cluster.sites[0], &json!({ "where": filter(), "reason": "request 17" }));
-    wait_all_done(&cluster.sites[0], answer["request"].as_str().expect("a request"));
+    cluster.sites[0].wait_equal("done", |site| state(site, request_of(&answer)));
     cluster.sites[1].stop();
 
     cluster.join_with_settings("new", "");
@@ -147,8 +148,8 @@ fn a_receipt_says_when_newer_members_have_no_filter_for_late_events() {
     let mut cluster = Cluster::with_settings(&[("hq", blind)]);
     cluster.join_restricted("old-shop", "{}");
     let answer = erase(&cluster.sites[0], &json!({ "where": filter(), "reason": "request 17" }));
-    let request = answer["request"].as_str().expect("a request");
-    wait_all_done(&cluster.sites[0], request);
+    let request = request_of(&answer);
+    cluster.sites[0].wait_equal("done", |site| state(site, request));
     cluster.join_restricted("new-shop", "{}");
     cluster.join_with_settings("branch", "");
     let branch = &cluster.sites[3];
@@ -186,9 +187,9 @@ fn an_unreadable_object_is_named_and_erased_from_when_it_is_back() {
 
     let request = request_erasure(site);
     let name = object.file_name().expect("a file").to_string_lossy();
-    assert_eq!(wait_unreached(site, &request, &name)["state"], "under way");
+    assert_held_up_by(site, &request, &name);
     std::fs::write(&object, sound).expect("writable");
-    wait_all_done(site, &request);
+    site.wait_equal("done", |site| state(site, &request));
     assert_eq!(files_with(store.path(), WHO), Vec::<PathBuf>::new());
 }
 
@@ -208,11 +209,11 @@ fn the_cold_storage_of_a_removed_member_is_named_and_erased_from_when_a_member_r
 
     let request = request_erasure(&cluster.sites[0]);
     cluster.sites[0].wait("its own copy goes", |site| files_with(&site.dir, WHO).is_empty());
-    assert_eq!(wait_unreached(&cluster.sites[0], &request, "in its cold storage")["state"], "under way");
+    assert_held_up_by(&cluster.sites[0], &request, "in its cold storage");
     assert!(!files_with(store.path(), WHO).is_empty());
 
     cluster.sites[0].restart_with_settings(&settings);
-    wait_all_done(&cluster.sites[0], &request);
+    cluster.sites[0].wait_equal("done", |site| state(site, &request));
     assert_eq!(files_with(store.path(), WHO), Vec::<PathBuf>::new());
     let site = &cluster.sites[0];
     site.wait("the rest is only in cold storage", |site| site.client().count("*") == 0);

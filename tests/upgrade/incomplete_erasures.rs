@@ -3,15 +3,12 @@
 //! The directory was written by that release: eight people of one block were erased in quick succession, every receipt
 //! says `done`, and the events of five of them are still there.
 
-use std::path::Path;
-use std::time::{Duration, Instant};
-
 use serde_json::Value;
-use vigil_tests::NodeProcess;
+use vigil_tests::{NodeProcess, accepted, eventually, input};
 
 use crate::unpack;
 
-const PACKED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/upgrade/undone-erasures.tar.gz");
+const PACKED: &str = "upgrade/undone-erasures.tar.gz";
 
 fn erasures(node: &NodeProcess) -> Vec<Value> {
     let answer = node.client().get("/v1/privacy/erasures", &[]).expect("reachable").json();
@@ -28,15 +25,13 @@ fn receipt(erasure: &Value) -> Option<&str> {
 #[test]
 fn erasures_that_were_called_done_are_done_and_their_receipts_corrected() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let dir = unpack(Path::new(PACKED), place.path());
+    let dir = unpack(&input(PACKED), place.path());
     let node = NodeProcess::start(&dir);
     // The old receipts date from the day on which the directory was created.
     let is_new = |erasure: &Value| receipt(erasure).is_some_and(|at| at > "2026-12-24T08:37");
-    let begun = Instant::now();
-    while node.client().count("who:*") > 0 || erasures(&node).iter().filter(|it| is_new(it)).count() < 5 {
-        assert!(begun.elapsed() < Duration::from_secs(60), "{:?}", erasures(&node));
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    eventually("the events are gone", || node.client().count("who:*") == 0);
+    let are_corrected = |all: &Vec<Value>| all.iter().filter(|it| is_new(it)).count() >= 5;
+    eventually("the receipts are corrected", || accepted(erasures(&node), are_corrected));
     node.stop();
     let node = NodeProcess::start(&dir);
     let again: Vec<Value> = erasures(&node);

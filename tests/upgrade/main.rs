@@ -17,10 +17,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde::{Deserialize, Serialize};
-use vigil_tests::{NodeOptions, NodeProcess, run};
+use vigil_tests::{NodeOptions, NodeProcess, input, run};
 
 /// The directory of the samples.
-const KEPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/upgrade/directories");
+const KEPT: &str = "upgrade/directories";
 
 /// Set by `cargo xtask golden directory`.
 const MAKE: &str = "VIGIL_GOLDEN_DIRECTORY";
@@ -86,7 +86,7 @@ fn ask_again(node: &NodeProcess, known: &Known) -> Known {
 
 /// Returns the compressed samples, each with its expected responses.
 fn kept() -> Vec<(PathBuf, Known)> {
-    let files = fs::read_dir(KEPT).expect("directories are kept").flatten().map(|entry| entry.path());
+    let files = fs::read_dir(input(KEPT)).expect("directories are kept").flatten().map(|entry| entry.path());
     let known = files.filter(|path| path.extension().is_some_and(|ending| ending == "json"));
     known
         .map(|path| {

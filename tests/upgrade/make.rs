@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use serde_json::{Value, json};
-use vigil_tests::{NodeOptions, NodeProcess};
+use vigil_tests::{NodeOptions, NodeProcess, eventually, input};
 
 use crate::{KEPT, ask};
 
@@ -35,13 +35,8 @@ fn post(node: &NodeProcess, path: &str, body: &Value) -> Value {
     answer.json()
 }
 
-/// Waits until the node has completed the erasure.
-fn wait_erased(node: &NodeProcess) {
-    let state =
-        || node.client().get("/v1/privacy/erasures", &[]).expect("reachable").json()["erasures"][0]["state"].clone();
-    while state() != "done" {
-        std::thread::sleep(std::time::Duration::from_millis(20));
-    }
+fn erasure_state(node: &NodeProcess) -> Value {
+    node.client().get("/v1/privacy/erasures", &[]).expect("reachable").json()["erasures"][0]["state"].clone()
 }
 
 /// Regenerates the sample and records its responses.
@@ -68,7 +63,7 @@ pub(crate) fn directory_of_this_version() {
     post(&node, "/v1/privacy/holds", &hold);
     let wanted = json!({ "where": "user:gone@person.example", "reason": "request 17", "no_late": true });
     post(&node, "/v1/privacy/erase", &wanted);
-    wait_erased(&node);
+    eventually("the erasure is done", || erasure_state(&node) == "done");
     post(&node, "/v1/audit/checkpoints", &json!({}));
     let token = post(&node, "/v1/tokens", &json!({ "name": "keeper", "role": "admin" }));
     let secret = token["secret"].as_str().expect("shown once");
@@ -93,7 +88,7 @@ fn remove_notes(log: &Path) {
 fn pack(dir: &Path, known: &str) {
     remove_notes(&dir.join("log"));
     let format = fs::read_to_string(dir.join("log/FORMAT")).expect("a store names its format");
-    let name = Path::new(KEPT).join(format.trim().replace(' ', "-"));
+    let name = input(KEPT).join(format.trim().replace(' ', "-"));
     let parent = dir.parent().expect("it lies in a place for tests");
     let packed = name.with_extension("tar.gz");
     let status = Command::new("tar").arg("-czf").arg(&packed).arg("-C").arg(parent).arg(NAME).status();

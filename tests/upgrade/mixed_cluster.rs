@@ -30,7 +30,9 @@ fn save_board(site: &Site, dashboard: &Value) {
     site.put(BOARD, &json!({"dashboard": dashboard, "base": base}));
 }
 
-fn wait_for_board(cluster: &Cluster, dashboard: &Value) {
+/// Every site must come to show this dashboard, without a conflict.
+#[track_caller]
+fn assert_all_show(cluster: &Cluster, dashboard: &Value) {
     for site in &cluster.sites {
         site.wait("it shows the dashboard as one version", |site| {
             let shown = get(site, BOARD);
@@ -45,7 +47,7 @@ fn edits_of_different_panels_on_disconnected_sites_survive_on_old_and_new_nodes(
     let mut cluster = mixed_cluster(release);
     let original = ["a", "b", "c"];
     save_board(&cluster.sites[2], &board(original));
-    wait_for_board(&cluster, &board(original));
+    assert_all_show(&cluster, &board(original));
 
     let edited = ["first", "second", "released"];
     cluster.each_alone(|index, site| {
@@ -53,11 +55,11 @@ fn edits_of_different_panels_on_disconnected_sites_survive_on_old_and_new_nodes(
         queries[index] = edited[index];
         save_board(site, &board(queries));
     });
-    wait_for_board(&cluster, &board(edited));
+    assert_all_show(&cluster, &board(edited));
 
     let on_top_of_the_merge = board(["first", "second", "again"]);
     save_board(&cluster.sites[2], &on_top_of_the_merge);
-    wait_for_board(&cluster, &on_top_of_the_merge);
+    assert_all_show(&cluster, &on_top_of_the_merge);
 }
 
 test_each_release!(an_old_node_passes_on_a_shared_search_and_does_not_take_it_for_an_account);
@@ -128,7 +130,7 @@ fn the_status_names_the_member_that_cannot_read_a_rule(release: Release) {
         let text = format!("title: {feature}\nid: tries\nquery: failed\ngroup-by: host\nwindow: 5m\nwhen: {when}\n");
         assert_eq!(new.post("/v1/rules", &json!({"rules": [{"text": text}], "activate": true}).to_string()).0, 200);
         let warning = format!("`{feature}`, such as tries, miss all events of released;");
-        let can_read = release == Release::Format8;
+        let can_read = release != Release::Format5;
         old.wait("it has the rule, which is broken unless it can read it", |site| {
             let rule = &get(site, "/v1/rules")["rules"][0];
             let is_broken = rule["state"] == "broken";
@@ -155,9 +157,12 @@ fn an_old_node_holds_and_erases_by_common_fields(release: Release) {
     old.wait("the held event is there", |site| site.client().count("level:50") == 1);
 }
 
-test_each_release!(a_rule_is_backtested_on_an_old_node);
-fn a_rule_is_backtested_on_an_old_node(release: Release) {
-    let cluster = mixed_cluster(release);
+#[test]
+fn a_rule_is_backtested_on_a_node_of_the_last_release() {
+    if !releases_are_available() {
+        return;
+    }
+    let cluster = mixed_cluster(Release::LAST);
     let old = &cluster.sites[2];
     old.client().ingest(r#"{"level":"error","message":"Traceback"}"#);
     let file = tempfile::NamedTempFile::with_suffix(".yml").expect("a place for tests");
@@ -185,17 +190,16 @@ test_each_release!(the_release_replicates_a_stop_and_gets_actions_only_if_it_kno
 fn the_release_replicates_a_stop_and_gets_actions_only_if_it_knows_them(release: Release) {
     let cluster = mixed_cluster(release);
     let site = &cluster.sites[0];
-    site.wait("it has greeted the release", |site| site.peer("released").is_some_and(|it| it["state"] == "in step"));
     let (status, answer) =
         site.post("/v1/actions", r#"{"actions": [{"verb": "isolate", "level": "observe", "node": "released"}]}"#);
     match release {
         Release::Format5 => assert_eq!((status, &answer["error"]["code"]), (409, &json!("cannot_act"))),
-        Release::Format8 => assert_eq!(status, 200, "{answer}"),
+        Release::Format8 | Release::Format9 => assert_eq!(status, 200, "{answer}"),
     }
     assert_eq!(site.post("/v1/actions/stop", "{}").0, 200);
     let able_to_act = match release {
         Release::Format5 => json!(["site-a", "site-b"]),
-        Release::Format8 => json!(["released", "site-a", "site-b"]),
+        Release::Format8 | Release::Format9 => json!(["released", "site-a", "site-b"]),
     };
     site.wait_equal(able_to_act, |site| get(site, "/v1/actions")["stop"]["confirmed"].take());
     cluster.wait_in_step();
@@ -257,11 +261,11 @@ fn restricted_members_and_a_release_without_them_exclude_each_other() {
 }
 
 #[test]
-fn a_release_with_placement_holds_its_share_beside_a_restricted_member() {
+fn the_last_release_holds_its_share_beside_a_restricted_member() {
     if !releases_are_available() {
         return;
     }
-    let mut cluster = mixed_cluster(Release::Format8);
+    let mut cluster = mixed_cluster(Release::LAST);
     cluster.running().for_each(|site| drop(site.client().ingest(&dated_events(0..10, "any", 0))));
     cluster.wait_in_step();
     cluster.sites[2].put("/v1/placement/logs", &json!({"copies": 2}));

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
-use vigil_tests::{NodeOptions, NodeProcess, Release, released_file, releases_are_available, run};
+use vigil_tests::{NodeOptions, NodeProcess, Release, released_store, releases_are_available, run};
 
 /// A released store, unpacked.
 struct Store {
@@ -14,9 +14,9 @@ struct Store {
 }
 
 impl Store {
-    fn unpack(commit: &str) -> Store {
+    fn unpack(packed: &Path) -> Store {
         let place = tempfile::tempdir().expect("a place for tests");
-        let packed = File::open(released_file(&format!("store-{commit}.tar.zst"))).expect("readable");
+        let packed = File::open(packed).expect("readable");
         let mut tar = Command::new("tar");
         tar.args(["--extract", "--no-same-owner", "--directory"]).arg(place.path());
         let mut tar = tar.stdin(Stdio::piped()).spawn().expect("tar is there");
@@ -82,10 +82,11 @@ fn assert_opens_whole(commit: &str, reader: Release) {
     if !releases_are_available() {
         return;
     }
-    let original = Store::unpack(commit);
+    let Some(packed) = released_store(commit) else { return };
+    let original = Store::unpack(&packed);
     let expected = original.contents(&original.open(Some(&reader.program())));
 
-    let store = Store::unpack(commit);
+    let store = Store::unpack(&packed);
     let token = store.path("token.txt");
     for start in ["first start", "second start"] {
         let node = store.open(None);
@@ -112,4 +113,9 @@ fn the_store_of_format_5_opens_whole() {
 #[test]
 fn the_store_of_format_8_opens_whole() {
     assert_opens_whole("375b0c6", Release::Format8);
+}
+
+#[test]
+fn the_store_of_format_9_opens_whole() {
+    assert_opens_whole("b1b542c", Release::Format9);
 }

@@ -9,6 +9,7 @@ use vigil_tests::{Site, run};
 use super::clients::locked;
 use super::ledger::{COUNT_BY_BATCH, Counts, counts_in, number};
 use super::world::{COPIES, World};
+use crate::states::archived_events;
 
 /// The longest pause between two passes of cold storage, and how often a wait for copies skips it.
 const COLD_PASS: Duration = Duration::from_secs(15 * 60);
@@ -16,10 +17,6 @@ const SKIP_EVERY: Duration = Duration::from_secs(15);
 
 pub(super) fn get(site: &Site, path: &str, parameters: &[(&str, &str)]) -> Value {
     site.client().get(path, parameters).expect("reachable").json()
-}
-
-pub(super) fn archived(site: &Site) -> u64 {
-    number(&get(site, "/v1/archive", &[])["events"])
 }
 
 pub(super) fn whole_count(site: &Site, filter: &str) -> u64 {
@@ -42,25 +39,25 @@ struct Census {
 impl World {
     pub(super) fn check_healed(&self) {
         let _paused = self.clients.pause_writes();
-        self.wait_until_whole();
+        self.check_whole();
         assert!(!self.client_threads.iter().any(|client| client.is_finished()), "a client has found a broken promise");
     }
 
-    /// Waits until every member finds every event, and each has its copies. Writes must be paused.
-    pub(super) fn wait_until_whole(&self) {
+    /// Every member must come to find every event, and each event to have its copies. Writes must be paused.
+    pub(super) fn check_whole(&self) {
         self.cluster.wait_same_headers();
         for site in self.cluster.running() {
-            self.wait_for_every_batch(site, "a member finds every batch", |site| whole_counts(site, COUNT_BY_BATCH));
+            self.check_every_batch(site, "a member finds every batch", |site| whole_counts(site, COUNT_BY_BATCH));
             site.wait_equal(0, |site| whole_count(site, "kind:=expired"));
             let peers = |site: &Site| get(site, "/v1/peers", &[]);
             site.wait_for("nobody is behind", peers, |peers| !peers.to_string().contains("catching up"));
             let is_whole = |placement: &Value| !placement["authors"].to_string().contains("\"lacks_since\":\"");
             site.wait_for("no holder lacks events", |site| site.placement("logs"), is_whole);
         }
-        self.wait_for_copies();
+        self.check_copies();
     }
 
-    fn wait_for_every_batch(&self, site: &Site, what: &str, count: impl Fn(&Site) -> Counts) {
+    fn check_every_batch(&self, site: &Site, what: &str, count: impl Fn(&Site) -> Counts) {
         let lacking = |site: &Site| {
             let found = count(site);
             locked(&self.clients.ledger).lacking(&found, Instant::now())
@@ -69,7 +66,7 @@ impl World {
     }
 
     /// Counts the records on the disks, since a query or an export would fetch what a disk lacks.
-    fn wait_for_copies(&self) {
+    fn check_copies(&self) {
         let skipped_at = Cell::new(Instant::now());
         let take_census = |site: &Site| {
             if skipped_at.get().elapsed() > SKIP_EVERY {
@@ -77,7 +74,7 @@ impl World {
                 self.advance_clocks(COLD_PASS);
             }
             let local = self.cluster.running().map(|site| site.records_here("logs")).collect();
-            Census { events: whole_count(site, "*"), archived: archived(site), local }
+            Census { events: whole_count(site, "*"), archived: archived_events(site), local }
         };
         let is_exact = |it: &Census| it.local.iter().sum::<u64>() + COPIES * it.archived == COPIES * it.events;
         self.first().wait_for("each event is in cold storage or has its copies", take_census, is_exact);
@@ -98,10 +95,10 @@ impl World {
     /// Both may repeat events.
     pub(super) fn check_deliveries(&self) {
         let _paused = self.clients.pause_writes();
-        self.wait_for_every_batch(self.first(), "the subscriber gets every batch", |_| {
+        self.check_every_batch(self.first(), "the subscriber gets every batch", |_| {
             locked(&self.clients.subscribed).iter().map(|(batch, places)| (*batch, places.len() as u64)).collect()
         });
-        self.wait_for_every_batch(self.first(), "the forwarder sends every batch", |_| {
+        self.check_every_batch(self.first(), "the forwarder sends every batch", |_| {
             whole_counts(&self.target, "* | stats count_uniq(place) as n by batch")
         });
     }

@@ -5,8 +5,9 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use vigil_tests::{Site, files_with, run};
 
-use super::checks::{archived, get, whole_count};
+use super::checks::{get, whole_count};
 use super::world::{COLD_AFTER, World};
+use crate::states::{archived_events, peer_state};
 
 const CLOCK_ERROR: Duration = Duration::from_secs(20 * 60);
 const PARTITION_TIME: Duration = Duration::from_secs(10 * 60);
@@ -93,7 +94,7 @@ impl World {
         let proxies = || self.members.iter().map(|member| &member.proxy);
         proxies().for_each(|proxy| proxy.cut(true));
         for other in &self.members[1..] {
-            self.first().wait_equal("offline", |site| site.peer(&other.name).unwrap_or_default()["state"].clone());
+            self.first().wait_equal("offline", |site| peer_state(site, &other.name));
         }
         self.advance_clocks(PARTITION_TIME);
         self.let_clients_work();
@@ -116,10 +117,10 @@ impl World {
     fn move_to_cold_storage(&mut self) {
         self.target.kill();
         self.let_clients_work();
-        let before = archived(self.first());
+        let before = archived_events(self.first());
         // An object that is not full waits a quarter longer.
         self.advance_clocks(COLD_AFTER * 3 / 2);
-        self.first().wait("events are uploaded", |site| archived(site) > before);
+        self.first().wait("events are uploaded", |site| archived_events(site) > before);
         self.check_healed();
         self.target.start();
     }
@@ -132,7 +133,7 @@ impl World {
     /// Destroys a disk at a moment when all its events have their second copy.
     fn wipe(&mut self, member: usize) {
         let _paused = self.clients.pause_writes();
-        self.wait_until_whole();
+        self.check_whole();
         let site = &mut self.cluster.sites[member];
         site.kill();
         std::fs::remove_dir_all(&site.dir).expect("removable");
@@ -143,7 +144,7 @@ impl World {
         self.wipe(member);
         self.let_clients_work();
         let name = &self.members[member].name;
-        self.first().wait_equal("offline", |site| site.peer(name).unwrap_or_default()["state"].clone());
+        self.first().wait_equal("offline", |site| peer_state(site, name));
         self.remove_member(member);
         self.add_member();
     }
@@ -184,7 +185,7 @@ impl World {
         assert_eq!(placed.0, 200, "{}", placed.1);
         let request = erase(self.first(), &person);
         self.cluster.sites[down].start();
-        wait_for_erasure(self.first(), &request, "held");
+        self.first().wait_equal("held", |site| erasure_state(site, &request));
         self.cluster.running().for_each(|site| site.wait_equal(events, |site| whole_count(site, &filter)));
 
         assert_eq!(self.first().delete(&format!("/v1/privacy/holds/{hold}")).0, 200);
@@ -192,7 +193,7 @@ impl World {
     }
 
     fn check_erased(&self, request: &str, person: &str) {
-        wait_for_erasure(self.first(), request, "done");
+        self.first().wait_equal("done", |site| erasure_state(site, request));
         for folder in self.cluster.running().map(|site| site.dir.clone()).chain([self.cold_storage()]) {
             let files = files_with(&folder, person);
             assert!(files.is_empty(), "an erasure that is done has left {person} in {files:?}");
@@ -209,7 +210,6 @@ fn erase(site: &Site, person: &str) -> String {
     answer["request"].as_str().expect("an id").to_owned()
 }
 
-fn wait_for_erasure(site: &Site, request: &str, state: &str) {
-    let ask = |site: &Site| get(site, "/v1/privacy/erasures", &[("request", request)]);
-    site.wait_for(&format!("the erasure is {state}"), ask, |answer: &Value| answer["erasures"][0]["state"] == state);
+fn erasure_state(site: &Site, request: &str) -> Value {
+    get(site, "/v1/privacy/erasures", &[("request", request)])["erasures"][0]["state"].clone()
 }

@@ -12,6 +12,8 @@ mod world;
 
 use std::time::{Duration, Instant};
 
+use vigil_tests::unsettled;
+
 use self::faults::Fault;
 use self::world::World;
 
@@ -46,6 +48,7 @@ fn every_promise_holds_through_every_fault() {
     let duration = Duration::from_secs(soak_setting("VIGIL_SOAK_SECONDS").unwrap_or(0));
     let begun = Instant::now();
     let mut world = World::start(Dice::new(seed));
+    let _unsettled = unsettled("faults hit members that have not recovered from the previous step");
     let mut left = Fault::ALL.to_vec();
     while !left.is_empty() {
         let fault = left.swap_remove(world.dice.below(left.len()));

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde_json::json;
 use tempfile::TempDir;
-use vigil_tests::{Cluster, Proxy, Site, TestClock};
+use vigil_tests::{Cluster, Proxy, Site, TestClock, eventually};
 
 use super::Dice;
 use super::clients::{Clients, Endpoint, SUBSCRIPTION, locked};
@@ -127,8 +127,7 @@ impl World {
     pub(super) fn let_clients_work(&self) {
         let acknowledged = || locked(&self.clients.ledger).acknowledged();
         let wanted = acknowledged() + self.cluster.running().count();
-        let site = self.cluster.running().next().expect("a site runs");
-        site.wait("batches are acknowledged", |_| acknowledged() >= wanted);
+        eventually("batches are acknowledged", || acknowledged() >= wanted);
     }
 
     /// Makes the batches mention another person, and returns the previous one.

@@ -3,10 +3,11 @@
 use std::process::Command;
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Release, Site, dated_events, test_each_release};
+use vigil_tests::{Cluster, Release, Site, dated_events, releases_are_available};
 
-use super::{COUNT, EDGE, ask, count, events, metric, send_in_turns, wait_for, wait_until_held, whole, without_holder};
+use super::{COUNT, EDGE, ask, assert_all_count, count, events, metric, send_in_turns, whole, without_holder};
 use crate::damaged_files::{Spot, command, files_of, flip, ingest, stop_flushed};
+use crate::states::events_here;
 
 pub(crate) fn signal(site: &Site, name: &str) {
     let status = Command::new("kill").args([name, &site.node().pid().to_string()]).status();
@@ -23,9 +24,9 @@ pub(crate) fn freeze(site: &Site) {
     site.wait("it is frozen", |_| threads().all(is_stopped));
 }
 
-/// Waits for an answer with these rows. Any other one on the way must admit a gap.
+/// Returns the first answer with these rows. Any other one on the way must admit a gap.
 #[track_caller]
-fn wait_for_rows(site: &Site, query: &str, rows: &Value) -> Value {
+fn assert_rows(site: &Site, query: &str, rows: &Value) -> Value {
     let has_rows = |answer: &Value| {
         assert!(answer["rows"] == *rows || answer["complete"] == false, "{answer}");
         answer["rows"] == *rows && without_holder(answer).is_empty()
@@ -48,23 +49,23 @@ fn one_holder_is_enough_and_without_any_the_answer_names_the_blocks() {
     let mut cluster = Cluster::asking_members(&[("one", ""), ("two", ""), ("edge", &edge_settings)]);
     send_in_turns(&[&cluster.sites[0], &cluster.sites[1]], 0..400);
     cluster.sites[2].client().ingest(&events(400..410));
-    wait_for(&cluster, 410);
-    cluster.sites[..2].iter().for_each(|site| wait_until_held(site, 410));
+    assert_all_count(&cluster, 410);
+    cluster.sites[..2].iter().for_each(|site| site.wait_equal(410, events_here));
     let query = "* | stats count() as n, sum(took) as took by (host)";
     let expected = whole(&cluster.sites[0], query)["rows"].take();
 
     let edge = &cluster.sites[2];
     let preferred = preferred_holder(edge);
     freeze(&cluster.sites[preferred]);
-    let answer = wait_for_rows(edge, query, &expected);
+    let answer = assert_rows(edge, query, &expected);
     signal(&cluster.sites[preferred], "-CONT");
     assert_eq!(answer["answered_by"], json!(["edge", (["two", "one"][preferred])]));
-    wait_for(&cluster, 410);
+    assert_all_count(&cluster, 410);
 
     // The lost member may have sealed events that nobody has, so the answer names it, as that of a full replica does.
     cluster.sites[0].kill();
     cluster.sites[2].wait("it is missed", |edge| {
-        let answer = wait_for_rows(edge, query, &expected);
+        let answer = assert_rows(edge, query, &expected);
         answer["missing"].as_array().into_iter().flatten().any(|it| it["node"] == "one" && it["kind"] == "offline")
     });
 
@@ -83,10 +84,10 @@ fn one_holder_is_enough_and_without_any_the_answer_names_the_blocks() {
 fn with_two_copies_every_member_answers_for_all_until_both_holders_are_lost() {
     let mut cluster = Cluster::asking_members(&[("a", ""), ("b", ""), ("c", ""), ("d", "")]);
     send_in_turns(&cluster.sites.iter().collect::<Vec<_>>(), 0..400);
-    wait_for(&cluster, 400);
+    assert_all_count(&cluster, 400);
     cluster.place("logs", 2);
     send_in_turns(&cluster.sites.iter().collect::<Vec<_>>(), 400..800);
-    wait_for(&cluster, 800);
+    assert_all_count(&cluster, 800);
     let total = |cluster: &Cluster| cluster.sites.iter().map(|site| site.records_here("logs")).sum::<u64>();
     cluster.sites[0].wait("the first half is handed over", |_| {
         for answer in cluster.sites.iter().map(count) {
@@ -101,7 +102,7 @@ fn with_two_copies_every_member_answers_for_all_until_both_holders_are_lost() {
 
     let other = cluster.sites[0].holders("logs", "a").into_iter().find(|name| name != "a").expect("two holders");
     cluster.sites[0].kill();
-    cluster.running().for_each(|site| drop(wait_for_rows(site, query, &expected)));
+    cluster.running().for_each(|site| drop(assert_rows(site, query, &expected)));
     cluster.sites[usize::from(other.as_bytes()[0] - b'a')].kill();
     for answer in cluster.running().map(count) {
         let of_a = without_holder(&answer).into_iter().find(|missing| missing["node"] == "a");
@@ -116,8 +117,8 @@ fn nothing_is_lost_or_counted_twice_while_a_node_drops_bodies() {
     for first in (0..12_000).step_by(500) {
         [big, small][first as usize / 500 % 2].client().ingest(&dated_events(first..first + 500, "bulk", 0));
     }
-    wait_for(&cluster, 12_000);
-    [big, small].into_iter().for_each(|site| wait_until_held(site, 12_000));
+    assert_all_count(&cluster, 12_000);
+    [big, small].into_iter().for_each(|site| site.wait_equal(12_000, events_here));
     let query = "request | stats count() as n, sum(n) as sum";
     let expected = whole(big, query)["rows"].take();
     for size in ["1MiB", "256KiB"] {
@@ -131,7 +132,7 @@ fn nothing_is_lost_or_counted_twice_while_a_node_drops_bodies() {
             has_dropped
         });
     }
-    wait_for(&cluster, 12_000);
+    assert_all_count(&cluster, 12_000);
     assert_eq!(whole(small, COUNT)["answered_by"], json!(["small", "big"]));
 }
 
@@ -139,8 +140,8 @@ fn nothing_is_lost_or_counted_twice_while_a_node_drops_bodies() {
 fn a_body_that_is_damaged_on_one_holder_comes_from_the_other() {
     let mut cluster = Cluster::asking_members(&[("one", ""), ("two", ""), ("edge", EDGE)]);
     ingest(&cluster.sites[0], 0..1_000);
-    wait_for(&cluster, 1_000);
-    wait_until_held(&cluster.sites[1], 1_000);
+    assert_all_count(&cluster, 1_000);
+    cluster.sites[1].wait_equal(1_000, events_here);
     let preferred = preferred_holder(&cluster.sites[2]);
     let damaged = &mut cluster.sites[preferred];
     damaged.node().wait_indexed();
@@ -160,7 +161,7 @@ fn a_body_that_is_damaged_on_one_holder_comes_from_the_other() {
 fn doctor_and_sync_name_the_events_whose_holders_were_removed() {
     let mut cluster = Cluster::asking_members(&[("edge", EDGE), ("holder", "")]);
     cluster.sites[1].client().ingest(&events(0..10));
-    wait_for(&cluster, 10);
+    assert_all_count(&cluster, 10);
     let printed = |edge: &Site, arguments: &[&str]| {
         let output = command(edge, arguments);
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
@@ -176,22 +177,40 @@ fn doctor_and_sync_name_the_events_whose_holders_were_removed() {
     }
 }
 
-test_each_release!(a_holder_of_an_earlier_release_answers_or_is_named_as_unable);
-fn a_holder_of_an_earlier_release_answers_or_is_named_as_unable(release: Release) {
+/// Returns an edge node and a member of a release, which alone holds ten events.
+fn edge_and_holder(release: Release) -> Cluster {
     let mut cluster = Cluster::asking_members(&[("edge", EDGE)]);
     cluster.join_released(release);
     cluster.sites[1].client().ingest(&events(0..10));
-    if release == Release::Format5 {
-        cluster.sites[0].wait("the answer says why", |edge| {
-            let answer = count(edge);
-            without_holder(&answer)
-                .iter()
-                .any(|it| reason(it).ends_with("released runs a release that cannot answer this request"))
-        });
-        cluster.join_with_settings("upgraded", "");
+    cluster
+}
+
+fn counts_all_ten(edge: &Site) -> bool {
+    let answer = count(edge);
+    answer["rows"][0]["n"] == 10 && answer["complete"] == true
+}
+
+#[test]
+fn a_holder_of_the_last_release_answers() {
+    if !releases_are_available() {
+        return;
     }
-    cluster.sites[0].wait("a holder answers", |edge| {
+    let cluster = edge_and_holder(Release::LAST);
+    cluster.sites[0].wait("the holder answers", counts_all_ten);
+}
+
+#[test]
+fn a_holder_of_a_release_without_remote_queries_is_named_as_unable() {
+    if !releases_are_available() {
+        return;
+    }
+    let mut cluster = edge_and_holder(Release::Format5);
+    cluster.sites[0].wait("the answer says why", |edge| {
         let answer = count(edge);
-        answer["rows"][0]["n"] == 10 && answer["complete"] == true
+        without_holder(&answer)
+            .iter()
+            .any(|it| reason(it).ends_with("released runs a release that cannot answer this request"))
     });
+    cluster.join_with_settings("upgraded", "");
+    cluster.sites[0].wait("the new holder answers", counts_all_ten);
 }

@@ -6,7 +6,8 @@ use serde_json::{Value, json};
 use vigil_tests::spans::Span;
 use vigil_tests::{Answer, Cluster, Site};
 
-use super::{COUNT, EDGE, START_S, ask, events, get, metric, send_in_turns, wait_for, wait_until_held, whole};
+use super::{COUNT, EDGE, START_S, ask, assert_all_count, events, get, metric, send_in_turns, whole};
+use crate::states::events_here;
 
 const EVENTS: u64 = 3_000;
 const FROM: &str = "2026-01-01T00:00:00Z";
@@ -60,8 +61,8 @@ fn every_front_end_answers_alike_on_every_node() {
     let [full, some, edge] = &cluster.sites[..] else { panic!("three sites") };
     send_in_turns(&[full, some], 0..EVENTS - 100);
     send_in_turns(&[edge], EVENTS - 100..EVENTS);
-    wait_for(&cluster, EVENTS);
-    wait_until_held(full, EVENTS);
+    assert_all_count(&cluster, EVENTS);
+    full.wait_equal(EVENTS, events_here);
 
     for query in QUERIES {
         let answer = same(&cluster, "/v1/query", &[("q", query)]);
@@ -141,7 +142,7 @@ fn a_tail_scopes_and_erasures_reach_other_members() {
     let cluster = Cluster::asking_members(&[("full", ""), ("edge", EDGE)]);
     let [full, edge] = &cluster.sites[..] else { panic!("two sites") };
     full.client().ingest(&events(0..8));
-    wait_for(&cluster, 8);
+    assert_all_count(&cluster, 8);
 
     let tail = |parameter: &str| {
         let response = ureq::get(format!("{}/v1/tail?q=level:error&cursors=true&{parameter}", edge.node().url)).call();
@@ -158,12 +159,12 @@ fn a_tail_scopes_and_erasures_reach_other_members() {
     let cursor = lines.find_map(|line| line["_cursor"].as_str().map(str::to_owned)).expect("a cursor follows");
     drop(lines);
     full.client().ingest(&events(16..20));
-    wait_for(&cluster, 20);
+    assert_all_count(&cluster, 20);
     edge.client().ingest(&events(20..24));
     assert_eq!(numbers(&mut tail(&format!("cursor={cursor}")), 2), [19, 23]);
 
     let id = ask(full, "n:=5")["rows"][0]["_id"].as_str().expect("an id").to_owned();
-    wait_for(&cluster, 24);
+    assert_all_count(&cluster, 24);
     let hold = json!({"name": "case-7", "filter": "host:=web-2"});
     assert_eq!(edge.post("/v1/privacy/holds", &hold.to_string()).0, 200);
     let dry_run = |edge: &Site| edge.post("/v1/privacy/erase", r#"{"where": "n:<20", "dry_run": true}"#).1;

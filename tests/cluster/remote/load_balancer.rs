@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader};
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Release, Site, releases_are_available, run};
+use vigil_tests::{Cluster, Release, Site, TIME_LIMIT, releases_are_available, run};
 
 use super::tails::{first_cursor, tail_of};
-use super::{events, get, send_in_turns, wait_for};
+use super::{assert_all_count, events, get, send_in_turns};
 
 const ORDERS: &str = "/v1/subscriptions/orders";
 
@@ -22,7 +22,7 @@ fn numbers(rows: &Value) -> Vec<u64> {
 /// Returns the next batch of the subscription, and disconnects without acknowledging it.
 fn next_batch(site: &Site, events_max: usize) -> Value {
     let request = ureq::get(format!("{}{ORDERS}/events?batch={events_max}&limit={events_max}", site.node().url));
-    let response = request.config().timeout_global(Some(std::time::Duration::from_secs(60))).build().call();
+    let response = request.config().timeout_global(Some(TIME_LIMIT)).build().call();
     let mut lines = BufReader::new(response.expect("the stream opens").into_body().into_reader()).lines();
     let line = lines
         .find_map(|line| Some(line.expect("the stream goes on")).filter(|line| !line.is_empty()))
@@ -64,7 +64,7 @@ fn a_subscription_is_read_and_acknowledged_at_any_member_and_outlives_its_first(
     let mut cluster = three_members();
     cluster.sites[0].put(ORDERS, &json!({}));
     cluster.sites[0].client().ingest(&events(0..30));
-    wait_for(&cluster, 30);
+    assert_all_count(&cluster, 30);
 
     let batch = next_batch(&cluster.sites[1], 10);
     assert_eq!(numbers(&batch["events"]), Vec::from_iter(0..10));
@@ -86,7 +86,7 @@ fn a_name_that_is_created_again_during_a_partition_skips_nothing_and_a_deletion_
             site.client().ingest(&events(0..5));
         }
     });
-    wait_for(&cluster, 7);
+    assert_all_count(&cluster, 7);
     assert_eq!(consume(&cluster.sites[1], 5), Vec::from_iter(0..5));
 
     cluster.sites[1].stop();
@@ -105,7 +105,7 @@ fn a_seek_holds_on_every_member_and_voids_the_batches_that_are_lent() {
     a.wait_equal(5, |site| site.client().count("*"));
     let between = a.put(ORDERS, &json!({}))["created_at"].as_str().unwrap().to_owned();
     a.client().ingest(&events(5..10));
-    wait_for(&cluster, 10);
+    assert_all_count(&cluster, 10);
     assert_eq!(consume(a, 5), Vec::from_iter(5..10));
 
     seek(b, "start");
@@ -192,7 +192,7 @@ fn the_pages_of_a_result_come_from_changing_members() {
     let mut cluster = three_members();
     cluster.place("logs", 2);
     send_in_turns(&cluster.running().collect::<Vec<_>>(), 0..300);
-    wait_for(&cluster, 300);
+    assert_all_count(&cluster, 300);
     let page = |site: &Site, query: &str, cursor: &Value| {
         get(site, "/v1/query", &[("q", query), ("limit", "70"), ("cursor", cursor.as_str().unwrap_or_default())])
     };
@@ -223,7 +223,7 @@ fn the_pages_of_a_result_come_from_changing_members() {
 fn a_tail_goes_on_at_another_member_with_what_its_first_never_had() {
     let mut cluster = three_members();
     cluster.sites[0].client().ingest(&events(1_000..1_010));
-    wait_for(&cluster, 10);
+    assert_all_count(&cluster, 10);
     // a never gets these, although they are older than its cursor.
     cluster.sites[0].stop();
     cluster.sites[2].client().ingest(&events(0..5));

@@ -61,8 +61,9 @@ fn count(site: &Site) -> Value {
     ask(site, COUNT)
 }
 
-/// Waits until every site counts so many events, and has the same headers.
-fn wait_for(cluster: &Cluster, events: u64) {
+/// Every site must come to have the same headers, and to count so many events in a complete answer.
+#[track_caller]
+fn assert_all_count(cluster: &Cluster, events: u64) {
     cluster.wait_same_headers();
     for site in cluster.running() {
         site.wait("it counts all events", |site| {
@@ -70,11 +71,6 @@ fn wait_for(cluster: &Cluster, events: u64) {
             answer["rows"][0]["n"] == events && answer["complete"] == true
         });
     }
-}
-
-/// Waits until a site has so many events on its own disk. It counts them earlier, by asking their holders.
-fn wait_until_held(site: &Site, events: u64) {
-    site.wait_equal(events, |site| site.records_here("logs"));
 }
 
 /// Returns the sum of the samples of a metric whose lines start like this.

@@ -7,8 +7,9 @@ use serde_json::{Value, json};
 use vigil_tests::{Cluster, Receiver, Site, dated_events, run};
 
 use super::tails::{first_cursor, tail_of};
-use super::{EDGE, ask, events, get, wait_for, wait_until_held};
+use super::{EDGE, ask, assert_all_count, events, get};
 use crate::archive::export;
+use crate::states::events_here;
 
 const RULE: &str = "id: down\ntitle: Host is down\nquery: case:=down\ngroup-by: host\nwindow: 1h\nwhen: count >= 1\n";
 
@@ -121,7 +122,7 @@ fn a_forwarder_sends_the_events_that_moved_to_cold_storage_while_its_target_was_
     let cluster = Cluster::asking_members(&[("source", &(cold_storage(cold.path()) + &forwarder))]);
     let source = &cluster.sites[0];
     (0..4).for_each(|_| drop(source.client().ingest(&dated_events(0..500, "cold", 0))));
-    wait_until_held(source, 0);
+    source.wait_equal(0, events_here);
 
     target.start();
     target.wait_equal(2_000, |target| target.client().count("*"));
@@ -134,10 +135,10 @@ fn events_in_the_cold_storage_of_another_member_are_delivered_and_proved() {
     let mut cluster = Cluster::asking_members(&[("full", ""), ("edge", EDGE)]);
     let cursor = first_cursor(&cluster.sites[1]);
     cluster.sites[0].client().ingest(&events(0..40));
-    wait_for(&cluster, 40);
+    assert_all_count(&cluster, 40);
     let id = first_id(&cluster.sites[1]);
     cluster.sites[0].restart_with_settings(&cold_storage(place.path()));
-    wait_until_held(&cluster.sites[0], 0);
+    cluster.sites[0].wait_equal(0, events_here);
     cluster.wait_same_headers();
 
     let edge = &cluster.sites[1];
@@ -153,7 +154,7 @@ fn a_node_without_bodies_proves_and_exports_them_and_says_when_it_cannot() {
     let place = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::asking_members(&[("full", ""), ("edge", EDGE)]);
     cluster.sites[0].client().ingest(&events(0..40));
-    wait_for(&cluster, 40);
+    assert_all_count(&cluster, 40);
     let edge = &cluster.sites[1];
     let id = first_id(edge);
     assert_proves(edge, &id);
@@ -179,7 +180,7 @@ fn a_lookup_and_a_resumed_tail_say_that_events_have_expired() {
     site.client().ingest(&events(0..8));
     let id = first_id(site);
     site.restart_with_settings("retention: {grace: 0s, logs: {age: 1d}}");
-    wait_until_held(site, 0);
+    site.wait_equal(0, events_here);
 
     let answer = site.client().get(&format!("/v1/events/{id}"), &[]).unwrap();
     assert!(answer.status == 404 && answer.text.contains("retention has deleted it"), "{answer:?}");

@@ -8,7 +8,7 @@ use serde_json::json;
 use vigil_tests::remote_write::{Series, now_millis};
 use vigil_tests::{Cluster, Release, Site, releases_are_available};
 
-use super::{EDGE, get, wait_for};
+use super::{EDGE, assert_all_count, get};
 
 fn write_sample(holder: &Site) {
     holder.client().remote_write(&[Series::new("jobs", &[]).sample(now_millis(), 1.0)]);
@@ -42,7 +42,7 @@ fn a_rule_fires_while_a_client_of_its_node_has_every_slot_of_the_holder() {
     let list = Vec::from_iter(0..18);
     holder.client().ingest(&format!("{}\n", json!({"a": list, "b": list, "c": list, "d": list})).repeat(5_000));
     write_sample(holder);
-    wait_for(&cluster, 5_000);
+    assert_all_count(&cluster, 5_000);
 
     // A query gives up on a holder that a busy machine keeps silent for a moment, so the slot may need taking again.
     let slow_queries = RefCell::new(Vec::new());
@@ -59,12 +59,12 @@ fn a_rule_fires_while_a_client_of_its_node_has_every_slot_of_the_holder() {
 }
 
 #[test]
-fn a_rule_gets_its_samples_from_a_holder_of_an_earlier_release() {
+fn a_rule_gets_its_samples_from_a_holder_of_the_last_release() {
     if !releases_are_available() {
         return;
     }
     let mut cluster = Cluster::asking_members(&[("edge", EDGE)]);
-    cluster.join_released(Release::Format8);
+    cluster.join_released(Release::LAST);
     activate_rule(&cluster.sites[0]);
     cluster.sites[0].wait("its own evaluation fires", |edge| rule_fires(edge, &cluster.sites[1]));
 }

@@ -4,11 +4,12 @@ use std::io::{BufRead, BufReader};
 use std::time::Duration;
 
 use serde_json::Value;
-use vigil_tests::{Cluster, Site, TestClock};
+use vigil_tests::{Cluster, Site, TIME_LIMIT, TestClock};
 
-use super::{EDGE, events, wait_for, wait_until_held};
+use super::{EDGE, assert_all_count, events};
+use crate::states::events_here;
 
-/// Returns the lines of a tail until it has been open for a minute.
+/// Returns the lines of a tail until the time limit is over.
 fn tail(site: &Site, parameter: &str) -> impl Iterator<Item = Value> + use<> {
     tail_of(site, "level:error", parameter)
 }
@@ -20,7 +21,7 @@ pub(super) fn first_cursor(site: &Site) -> String {
 
 pub(super) fn tail_of(site: &Site, query: &str, parameter: &str) -> impl Iterator<Item = Value> + use<> {
     let request = ureq::get(format!("{}/v1/tail?q={query}&cursors=true&{parameter}", site.node().url));
-    let response = request.config().timeout_global(Some(Duration::from_secs(60))).build().call();
+    let response = request.config().timeout_global(Some(TIME_LIMIT)).build().call();
     let lines = BufReader::new(response.expect("the tail opens").into_body().into_reader()).lines();
     lines.map_while(Result::ok).filter_map(|line| serde_json::from_str(&line).ok())
 }
@@ -29,7 +30,7 @@ pub(super) fn tail_of(site: &Site, query: &str, parameter: &str) -> impl Iterato
 fn a_tail_reports_the_past_events_for_which_no_holder_answers() {
     let mut cluster = Cluster::asking_members(&[("full", ""), ("edge", EDGE)]);
     cluster.sites[0].client().ingest(&events(0..8));
-    wait_for(&cluster, 8);
+    assert_all_count(&cluster, 8);
     cluster.sites[0].stop();
     let edge = &cluster.sites[1];
 
@@ -47,10 +48,10 @@ fn a_tail_resumes_with_the_events_that_a_small_node_has_dropped_meanwhile() {
     let mut cluster = Cluster::asking_members(&[("big", ""), ("small", "")]);
     let cursor = first_cursor(&cluster.sites[1]);
     cluster.sites[0].client().ingest(&events(0..8));
-    wait_until_held(&cluster.sites[1], 8);
+    cluster.sites[1].wait_equal(8, events_here);
     cluster.sites[1].restart_with_settings("storage: {peer_age: 1d}");
-    wait_until_held(&cluster.sites[1], 0);
-    wait_for(&cluster, 8);
+    cluster.sites[1].wait_equal(0, events_here);
+    assert_all_count(&cluster, 8);
 
     let resumed = tail(&cluster.sites[1], &format!("cursor={cursor}"));
     assert_eq!(resumed.filter_map(|line| line["n"].as_u64()).take(2).collect::<Vec<_>>(), [3, 7]);
@@ -62,7 +63,7 @@ fn a_tail_waits_for_a_holder_that_restarts() {
     let cursor = first_cursor(&cluster.sites[1]);
     cluster.sites[1].client().ingest(&events(0..4));
     cluster.sites[0].client().ingest(&events(4..8));
-    wait_for(&cluster, 8);
+    assert_all_count(&cluster, 8);
     cluster.sites[0].stop();
 
     let lines = tail(&cluster.sites[1], &format!("cursor={cursor}"));
@@ -79,7 +80,7 @@ fn a_gap_is_reported_once_although_the_events_before_it_are_sent_in_parts() {
     let cursor = first_cursor(&cluster.sites[1]);
     cluster.sites[1].client().ingest(&events(0..200));
     cluster.sites[0].client().ingest(&events(200..208));
-    wait_for(&cluster, 208);
+    assert_all_count(&cluster, 208);
     cluster.sites[0].stop();
     clock.advance(Duration::from_secs(60));
 

@@ -1,11 +1,10 @@
 //! An HTTP client that checks every exchange against `openapi.json`.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use serde_json::Value;
 use ureq::http::{Request, Response};
-use vigil_tests::{Answer, Site};
+use vigil_tests::{Answer, Site, TIME_LIMIT};
 
 use super::validate::{resolve, violations};
 
@@ -102,7 +101,7 @@ impl Checker {
             request = request.header("content-type", content_type);
         }
         let config = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
-        let agent: ureq::Agent = config.timeout_global(Some(Duration::from_secs(120))).build().into();
+        let agent: ureq::Agent = config.timeout_global(Some(TIME_LIMIT)).build().into();
         let response = if body.is_empty() {
             agent.run(request.body(()).expect("a request"))
         } else {

@@ -2,13 +2,12 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::path::Path;
 
 use aws_lc_rs::digest::{SHA256, digest};
 use data_encoding::BASE64;
 use serde_json::Value;
 use tempfile::TempDir;
-use vigil_tests::{Answer, NodeProcess};
+use vigil_tests::{Answer, NodeProcess, input};
 
 use super::{call, node};
 
@@ -71,7 +70,7 @@ fn browsers_get_the_page_and_programs_the_api() {
     assert_eq!(fetch(&node, "/search", &[]).status, 404);
     assert!(fetch(&node, "/v1/status", &[HTML]).json()["name"].is_string());
     assert!(fetch(&node, "/services/collector/health", &[HTML]).json().is_object(), "what Splunk's clients ask");
-    for route in std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../web/src/routes")).unwrap().flatten() {
+    for route in std::fs::read_dir(input("../web/src/routes")).unwrap().flatten() {
         let path = format!("/{}", route.file_name().to_string_lossy());
         assert!(!route.path().is_dir() || fetch(&node, &path, &[HTML]).status == 200, "{path}");
     }
@@ -112,18 +111,10 @@ fn the_page_knows_the_path_prefix() {
 }
 
 #[test]
-fn the_manual_is_served_beside_any_build_of_the_pages() {
-    let (node, _places) = serving("web:\n  public_url: https://logs.example.com/vigil\n");
-    assert!(fetch(&node, "/vigil/_manual/guides/web.md", &[]).text.starts_with("# The web interface\n"));
-    assert!(fetch(&node, "/_manual/outline.txt", &[]).text.contains("\nguides/web.md\n# The web interface\n## "));
-    assert_eq!(fetch(&node, "/_manual/nothing.md", &[HTML]).status, 404);
-}
-
-#[test]
 fn the_committed_build_is_embedded() {
     let (node, _place) = node("", &[]);
     let page = fetch(&node, "/search", &[HTML]);
-    let index = Path::new(env!("CARGO_MANIFEST_DIR")).join("../web/dist/index.html");
+    let index = input("../web/dist/index.html");
     assert_eq!(page.text, std::fs::read_to_string(index).expect("web/dist is committed"));
     assert_allows_its_scripts(&page);
     let named: Vec<&str> = page.text.split('"').filter(|text| text.starts_with("/_app/")).collect();

@@ -24,7 +24,7 @@ impl Stream {
     }
 
     /// Reads up to a message with `topic` and without `but_not`.
-    fn until(&mut self, topic: &str, but_not: &str) {
+    fn skip_to(&mut self, topic: &str, but_not: &str) {
         let has = |topics: &[String], wanted: &str| topics.iter().any(|topic| topic == wanted);
         while self.message().map(|topics| !has(&topics, topic) || has(&topics, but_not)).expect("it goes on") {}
     }
@@ -39,16 +39,16 @@ fn changes_on_one_site_are_named_on_another() {
     assert_eq!(stream.message().expect("the first"), all);
 
     ok(there, "PUT /v1/dashboards/a", &json!({"dashboard": {"title": "A"}}));
-    stream.until("dashboards", "rules");
+    stream.skip_to("dashboards", "rules");
     activate_rule(there);
-    stream.until("rules", "dashboards");
+    stream.skip_to("rules", "dashboards");
     there.client().ingest("{\"user\":\"root\"}\n");
     // Heartbeats name both.
-    stream.until("incidents", "silences");
+    stream.skip_to("incidents", "silences");
     ok(there, "POST /v1/privacy/holds", &json!({"name": "case-7"}));
-    stream.until("privacy", "rules");
+    stream.skip_to("privacy", "rules");
     cluster.sites[0].stop();
-    stream.until("peers", "rules");
+    stream.skip_to("peers", "rules");
 }
 
 #[test]
@@ -65,12 +65,12 @@ fn a_stream_has_the_rights_of_its_token_and_ends_with_it() {
     };
     let mut of_reader = reader("reader", "");
     let mut of_team = reader("team", "team:blue");
-    of_admin.until("accounts", "rules");
+    of_admin.skip_to("accounts", "rules");
     assert_eq!(of_team.message().expect("the first"), ["dashboards"]);
     assert_eq!(of_reader.message().expect("the first"), ["incidents", "silences", "rules", "dashboards", "documents"]);
 
     call(&node, "PUT /v1/dashboards/a", &as_admin, &json!({"dashboard": {"title": "A"}}));
-    of_reader.until("dashboards", "accounts");
+    of_reader.skip_to("dashboards", "accounts");
     call(&node, "DELETE /v1/tokens/team", &as_admin, &Value::Null);
     while let Some(topics) = of_team.message() {
         assert_eq!(topics, ["dashboards"]);

@@ -7,11 +7,9 @@ mod live;
 mod setup;
 mod tools;
 
-use std::time::Duration;
-
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use vigil_tests::{Answer, NodeOptions, NodeProcess};
+use vigil_tests::{Answer, NodeOptions, NodeProcess, TIME_LIMIT};
 
 const RULE: &str = "id: root\ntitle: Root signs in\nlevel: high\ntags: [attack.t1078]\n\
     detection: {s: {user: root}, condition: s}\n";
@@ -37,7 +35,7 @@ fn send(node: &NodeProcess, route: &str, headers: &[(&str, &str)], body: &Value)
         request = request.header(*name, *value);
     }
     let config = ureq::Agent::config_builder().http_status_as_error(false).max_redirects(0).proxy(None);
-    let agent: ureq::Agent = config.timeout_global(Some(Duration::from_secs(120))).build().into();
+    let agent: ureq::Agent = config.timeout_global(Some(TIME_LIMIT)).build().into();
     let response = match body {
         Value::Null => agent.run(request.body(()).expect("a request")),
         _ => agent.run(request.body(body.to_string()).expect("a request")),

@@ -6,11 +6,12 @@
 set -eu
 cd "$1"
 
-# A process has ended when at most its zombie is left.
+# A process has ended when at most its zombie is left. The shell can wait only for its own children.
 end() {
-    pid=$(cat "$1.pid")
-    kill "$pid"
-    while [ -n "$(find "/proc/$pid/task" -path '*/fd/*' -print -quit 2>/dev/null)" ]; do sleep 0.05; done
+    python3 -Sc 'import os, select, signal, sys
+process = os.pidfd_open(int(sys.argv[1]))
+signal.pidfd_send_signal(process, signal.SIGTERM)
+select.select([process], [], [])' "$(cat "$1.pid")"
 }
 
 begin() {

@@ -1,18 +1,19 @@
 //! Three members, each with an executor and a script in place of systemd. They exist only within the namespaces.
 
 use std::fs::{self, File};
+use std::ops::ControlFlow;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
-use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use vigil_tests::namespaces::{self, shell};
-use vigil_tests::{Cluster, Site, clean_command, vigil_bin};
+use vigil_tests::{Cluster, Site, clean_command, eventually, vigil_bin};
 
 pub(super) const NAMES: [&str; 3] = ["site-a", "site-b", "site-c"];
+pub(super) const IN_STEP: &str = "in step";
+pub(super) const OFFLINE: &str = "offline";
 const ROOT: &str = "/run/hosts";
-const TIME_LIMIT: Duration = Duration::from_secs(300);
 
 pub(super) struct Hosts {
     pub(super) cluster: Cluster,
@@ -53,24 +54,13 @@ impl Hosts {
             site.join_by(&cluster.sites[0].invite());
         }
         let hosts = Hosts { cluster };
-        hosts.wait_offline(&[]);
+        hosts.asked().wait_equal([IN_STEP; 2], peer_states);
         hosts
     }
 
     /// The member that the commands talk to.
     pub(super) fn asked(&self) -> &Site {
         &self.cluster.sites[2]
-    }
-
-    /// Waits until exactly these members are offline.
-    pub(super) fn wait_offline(&self, names: &[&str]) {
-        let look = |site: &Site| NAMES.map(|name| site.peer(name).unwrap_or_default());
-        let is_as_expected = |(peer, name): (&Value, &str)| {
-            let states = if names.contains(&name) { &["offline"][..] } else { &["in step", "this node"][..] };
-            states.iter().any(|state| peer["state"] == *state)
-        };
-        self.asked()
-            .wait_for(&format!("{names:?} are offline"), look, |peers| peers.iter().zip(NAMES).all(is_as_expected));
     }
 
     /// Starts `vigil` as rita.
@@ -101,25 +91,44 @@ impl Hosts {
 }
 
 impl Run {
-    pub(super) fn printed(&self) -> String {
+    fn printed(&self) -> String {
         fs::read_to_string(self.output.path()).expect("readable")
     }
 
-    pub(super) fn has_ended(&mut self) -> bool {
+    fn has_ended(&mut self) -> bool {
         self.child.try_wait().expect("a child can be asked").is_some()
     }
 
+    /// Calls `look` with the output so far, again and again, until it breaks or the command has ended.
+    ///
+    /// A command may take longer than the time limit, which therefore holds for each piece of its output.
     #[track_caller]
-    pub(super) fn wait_until_it_says(&mut self, text: &str) {
-        let begun = Instant::now();
-        loop {
-            let is_late = self.has_ended() || begun.elapsed() > TIME_LIMIT;
-            if self.printed().contains(text) {
-                return;
-            }
-            assert!(!is_late, "no `{text}` in:\n{}", self.printed());
-            std::thread::sleep(Duration::from_millis(50));
+    fn follow(&mut self, mut look: impl FnMut(&str) -> ControlFlow<()>) {
+        let mut is_over = false;
+        while !is_over {
+            let before = self.printed();
+            eventually("the command goes on", || {
+                let printed = self.printed();
+                is_over = look(&printed).is_break() || self.has_ended();
+                if is_over || printed != before { Ok(()) } else { Err(printed) }
+            });
         }
+    }
+
+    /// Calls `act` with the output so far, again and again, until the command has ended.
+    #[track_caller]
+    pub(super) fn meanwhile(&mut self, mut act: impl FnMut(&str)) {
+        self.follow(|printed| {
+            act(printed);
+            ControlFlow::Continue(())
+        });
+    }
+
+    /// The command must come to print this text.
+    #[track_caller]
+    pub(super) fn assert_says(&mut self, text: &str) {
+        self.follow(|printed| if printed.contains(text) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) });
+        assert!(self.printed().contains(text), "no `{text}` in:\n{}", self.printed());
     }
 
     pub(super) fn finish(mut self) {
@@ -129,7 +138,7 @@ impl Run {
     /// Presses Ctrl-C once it has printed a text.
     #[track_caller]
     pub(super) fn interrupt_at(mut self, text: &str) -> String {
-        self.wait_until_it_says(text);
+        self.assert_says(text);
         shell(&format!("kill -INT {}", self.child.id()));
         self.ends(130, text)
     }
@@ -137,11 +146,16 @@ impl Run {
     /// Checks the exit code and a part of the output. Returns all of it, with single spaces between words.
     #[track_caller]
     pub(super) fn ends(mut self, code: i32, says: &str) -> String {
-        self.wait_until_it_says(says);
+        self.assert_says(says);
         let status = self.child.wait().expect("it ends");
         assert_eq!(status.code(), Some(code), "{}", self.printed());
         self.printed().split_whitespace().collect::<Vec<_>>().join(" ")
     }
+}
+
+/// Returns the states of site-a and site-b, as another member sees them.
+pub(super) fn peer_states(site: &Site) -> [Value; 2] {
+    ["site-a", "site-b"].map(|name| site.peer(name).unwrap_or_default()["state"].clone())
 }
 
 /// Runs `start` or `stop` for a node, as its administrator would.
@@ -151,7 +165,9 @@ pub(super) fn systemctl(verb: &str, name: &str) {
         let pid = fs::read_to_string(directory(name).join("node.pid")).expect("readable");
         let threads = format!("/proc/{}/task", pid.trim());
         let has_files = |thread: fs::DirEntry| fs::read_dir(thread.path().join("fd")).is_ok_and(|it| it.count() > 0);
-        namespaces::eventually(|| !fs::read_dir(&threads).into_iter().flatten().flatten().any(has_files));
+        eventually("the last process has ended", || {
+            !fs::read_dir(&threads).into_iter().flatten().flatten().any(has_files)
+        });
     }
     // The node must not get the variables of the tests.
     shell(&format!("env -i PATH=\"$PATH\" sh {ROOT}/host.sh {ROOT}/{name} {verb}"));
@@ -160,6 +176,13 @@ pub(super) fn systemctl(verb: &str, name: &str) {
 /// Makes a host run this script instead of a restart or upgrade.
 pub(super) fn sabotage(name: &str, script: &str) {
     write(name, "instead", script);
+}
+
+/// Creates the pipe `../NAME` for the scripts of all hosts. Each line that is written to it lets one `read` go on.
+pub(super) fn create_pipe(name: &str) -> File {
+    shell(&format!("mkfifo {ROOT}/{name}"));
+    // With both ends open, neither side has to wait for the other to open it.
+    File::options().read(true).write(true).open(Path::new(ROOT).join(name)).expect("it was just made")
 }
 
 pub(super) fn repair(name: &str) {
@@ -204,5 +227,5 @@ fn start_executor(name: &str, level: &str, approvals: &str) {
     let mut start = Command::new("sh");
     start.args(["-c", "sh ./executor >>executor.log 2>&1 & echo $! >executor.pid"]).current_dir(directory(name));
     assert!(start.status().expect("sh runs").success());
-    namespaces::eventually(|| directory(name).join("socket").try_exists().expect("a directory"));
+    eventually("the executor listens", || directory(name).join("socket").try_exists().expect("a directory"));
 }

@@ -1,8 +1,8 @@
 //! Calls the routes that store, find, prove and erase events.
 
 use serde_json::json;
-use vigil_tests::Site;
 use vigil_tests::spans::Span;
+use vigil_tests::{Site, eventually};
 
 use super::{Checker, NO_BODY, text};
 
@@ -37,11 +37,10 @@ pub(super) fn evidence(api: &mut Checker, event: &str) {
     api.get(&format!("/v1/audit/proof/{event}"));
     api.get("/v1/audit/secrets");
     // A verification of so few events may end before it can be stopped.
-    let was_stopped = (0..200).any(|_| {
+    eventually("a verification is stopped", || {
         api.call("POST /v1/audit/verify", json!({}));
         api.status_of("DELETE /v1/audit/verify") == 200
     });
-    assert!(was_stopped, "every verification ended at once");
     api.get("/v1/audit/verify");
 }
 
