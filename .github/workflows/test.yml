@@ -35,19 +35,26 @@ jobs:
       # The deployment tests create namespaces and mounts, which Docker forbids by default. Without an init, a node
       # whose parent a test has killed would remain as a zombie.
       options: --privileged --init
-    timeout-minutes: 120
+    timeout-minutes: 240
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          # The earlier releases are built from the history.
+          fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
       - name: Check that micromamba is found, because the deployment tests are skipped without it
         run: micromamba --version
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/vigil/releases
+          key: releases-trixie-${{ hashFiles('scripts/releases') }}
+      - run: scripts/releases
       # In a container, github.workspace still names the path on the host.
-      - run: CARGO_TARGET_DIR="$PWD/target" scripts/test
+      - run: CARGO_TARGET_DIR="$PWD/target" scripts/test --strict
 
   coverage:
     runs-on: ubuntu-24.04

@@ -25,6 +25,7 @@ fn main() {
     for option in OPTIONAL {
         if works_here(option).unwrap_or(false) {
             println!("cargo::rustc-link-arg-bins={option}");
+            println!("cargo::rustc-link-arg-examples={option}");
         }
     }
 }

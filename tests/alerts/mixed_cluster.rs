@@ -66,7 +66,7 @@ fn a_released_member_takes_over_from_one_whose_requests_hang() {
 
     let begun = Instant::now();
     assert_incidents_are_paged_once(&cluster, &receiver);
-    // This leaves time for detection on a busy machine. A whole turn of hung attempts would take two minutes.
+    // no deadline: this tells a forfeited turn, which takes seconds, from a whole turn of hung attempts, two minutes
     assert!(begun.elapsed() < Duration::from_secs(60), "{:?}", begun.elapsed());
     silent.set_nonblocking(true).expect("it is open");
     assert!(silent.accept().is_ok(), "no request has hung");

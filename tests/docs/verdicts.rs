@@ -67,6 +67,7 @@ fn difference_after_repeating(block: &Block, sandbox: &mut Sandbox, shell: &mut 
         shell.reply("repeat");
         let has_ended = shell.next_to_judge().is_none();
         match difference(block, sandbox) {
+            // no deadline: this only decides when the difference is shown, which an author can shorten
             Some(diff) if !has_ended && begun.elapsed() < patience() => Err(diff),
             last => Ok(last),
         }

@@ -31,11 +31,13 @@ impl Receiver {
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let status = answer.load(Ordering::SeqCst);
-                if let Some(body) = take(stream, status)
-                    && status == 200
-                {
+                let Some(request) = ReceivedRequest::read(&stream) else { continue };
+                // Before the response, so that the request is listed once the node calls it delivered.
+                if let (200, Ok(body)) = (status, serde_json::from_str(&request.body)) {
                     keep.lock().expect("the lock is not poisoned").push((Instant::now(), body));
                 }
+                // The node may have hung up.
+                let _ = respond(stream, &request, status);
             }
         });
         Receiver { url, got, status }
@@ -84,12 +86,10 @@ impl Receiver {
     }
 }
 
-fn take(mut stream: TcpStream, status: u16) -> Option<Value> {
-    let request = ReceivedRequest::read(&stream)?;
+fn respond(mut stream: TcpStream, request: &ReceivedRequest, status: u16) -> std::io::Result<()> {
     // A forwarder to Splunk's collector needs a confirmation.
     let body = if request.head.contains("/services/collector") { r#"{"code":0}"# } else { "" };
-    write!(stream, "HTTP/1.1 {status} x\r\ncontent-length: {}\r\nconnection: close\r\n\r\n{body}", body.len()).ok()?;
-    serde_json::from_str(&request.body).ok()
+    write!(stream, "HTTP/1.1 {status} x\r\ncontent-length: {}\r\nconnection: close\r\n\r\n{body}", body.len())
 }
 
 /// An HTTP request that a mock server got.

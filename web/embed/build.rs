@@ -16,6 +16,7 @@ fn main() -> io::Result<()> {
 
     let pages = page_entries(&package.join("../dist"))?;
     let manual = manual_entries(&package.join("../../docs"), &out)?;
+    fs::write(out.join("pages.rs"), format!("&[\n{pages}]"))?;
     fs::write(out.join("files.rs"), format!("&[\n{pages}{manual}]"))
 }
 

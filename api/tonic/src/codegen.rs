@@ -15,7 +15,8 @@ fn derives_deserialize(message: &str) -> bool {
 }
 
 fn in_crate(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
+    // A test starts in the folder of its crate.
+    std::path::absolute(path).unwrap()
 }
 
 fn output_of(command: &mut Command) -> String {

@@ -11,7 +11,6 @@ use vigil_model::tree::Node;
 use vigil_model::{Class, RecordBuilder, Records, Timestamp, Value};
 use vigil_plugins::{PluginError, Plugins, Storage, read_definitions};
 
-const UNRULY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/unruly.py");
 const TIME: Timestamp = Timestamp(1_790_000_000_123_456_789);
 
 /// One plugin, named `it`.
@@ -68,7 +67,8 @@ impl Drop for Rig {
 }
 
 fn unruly(more: &str) -> String {
-    format!("kind: transform, command: [python3, -S, '{UNRULY}'], {more}")
+    let program = fs::canonicalize("tests/unruly.py").expect("a test starts in the folder of its crate");
+    format!("kind: transform, command: [python3, -S, '{}'], {more}", program.display())
 }
 
 fn tree(text: &str) -> Node {

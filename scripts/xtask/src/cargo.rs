@@ -1,8 +1,10 @@
 //! Runs cargo and the built programs, always in the same profile.
 
 use std::collections::BTreeSet;
+use std::io::{BufRead, BufReader, Read};
+use std::num::NonZero;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::sync::OnceLock;
 
 use serde_json::Value;
@@ -70,16 +72,43 @@ pub(crate) fn succeeds(command: &mut Command) -> Result<bool, Error> {
 
 /// Runs a command and returns what it wrote to standard output; standard error stays on the terminal.
 pub(crate) fn output(command: &mut Command) -> Result<String, Error> {
-    let (text, outcome) = output_and_outcome(command)?;
-    outcome.map(|()| text)
-}
-
-/// Like [`output`], but also returns what a failed command wrote.
-pub(crate) fn output_and_outcome(command: &mut Command) -> Result<(String, Result<(), Error>), Error> {
     let ran =
         command.stderr(Stdio::inherit()).output().map_err(|cause| Error::Start { program: program(command), cause })?;
-    let outcome = if ran.status.success() { Ok(()) } else { Err(Error::Failed { command: line(command) }) };
-    Ok((String::from_utf8_lossy(&ran.stdout).into_owned(), outcome))
+    if !ran.status.success() {
+        return Err(Error::Failed { command: line(command) });
+    }
+    Ok(String::from_utf8_lossy(&ran.stdout).into_owned())
+}
+
+/// Runs a command that must succeed, and passes on each line of its standard output as soon as it is written.
+pub(crate) fn follow_output(command: &mut Command, on_line: impl FnMut(&str)) -> Result<(), Error> {
+    let succeeded = follow(command.stdout(Stdio::piped()), |child| child.stdout.take(), on_line)?;
+    if succeeded { Ok(()) } else { Err(Error::Failed { command: line(command) }) }
+}
+
+/// Like [`succeeds`], but passes on each line of standard error as soon as it is written.
+pub(crate) fn follow_errors(command: &mut Command, on_line: impl FnMut(&str)) -> Result<bool, Error> {
+    follow(command.stderr(Stdio::piped()), |child| child.stderr.take(), on_line)
+}
+
+fn follow<Pipe: Read>(
+    command: &mut Command,
+    take_pipe: impl FnOnce(&mut Child) -> Option<Pipe>,
+    mut on_line: impl FnMut(&str),
+) -> Result<bool, Error> {
+    let run = || {
+        let mut child = command.stdin(Stdio::null()).spawn()?;
+        for line in BufReader::new(take_pipe(&mut child).expect("it is piped")).split(b'\n') {
+            on_line(&String::from_utf8_lossy(&line?));
+        }
+        child.wait()
+    };
+    Ok(run().map_err(|cause| Error::Start { program: program(command), cause })?.success())
+}
+
+/// How many processors builds and tests may use.
+pub(crate) fn processors() -> usize {
+    std::thread::available_parallelism().map_or(1, NonZero::get)
 }
 
 /// Builds one binary of the workspace and returns its path.

@@ -2,10 +2,12 @@
 
 mod headers;
 mod layers;
+mod leftovers;
 mod pure;
 mod runtime;
 mod scan;
 mod supply;
+mod test_rules;
 
 use crate::args::Args;
 use crate::error::Error;
@@ -18,19 +20,23 @@ Checks the conventions of the workspace. All steps run, even after a failure.
 
 Usage: cargo xtask check [STEP…]
 
-  fmt      rustfmt would change nothing
-  headers  every .rs file begins with a `//!` comment that says what it is or does
-  scan     no IO, clock, randomness or unordered map in layers 0 to 3; nowhere an unbounded channel,
-           an unfinished macro, an ignored test or a path in a home directory; no sleep in the runtime
-  layers   imports point downward, between crates and between the groups of the runtime; no engine below
-           layer 4; each engine in one crate
-  supply   licences, banned crates and sources of dependencies, as deny.toml states them
-  clippy   no warning in any target
-  tests    tests of layers 0 to 3
+  fmt        rustfmt would change nothing
+  headers    every .rs file begins with a `//!` comment that says what it is or does
+  leftovers  no empty file, and none that a tool leaves behind, such as *.profraw or *.orig
+  scan       no IO, clock, randomness or unordered map in layers 0 to 3; nowhere an unbounded channel,
+             an unfinished macro, an ignored test or a path in a home directory; no sleep in the runtime;
+             no sleep or deadline in the tests with real processes
+  layers     imports point downward, between crates and between the groups of the runtime; no engine below
+             layer 4; each engine in one crate
+  supply     licences, banned crates and sources of dependencies, as deny.toml states them
+  clippy     no warning in any target
+  tests      tests of layers 0 to 3
 
 Without STEP, all of them. `cargo xtask check layers scan` runs two.
 An unordered map in layers 0 to 3 needs `// lookup only: why` on its line or the line above.
 A line of sample data that looks like a home path carries `sample data` in a comment.
+A pause in a test needs the comment `nothing happens: what` on its line or the line above, and a
+comparison of times needs `no deadline: why`.
 ";
 
 /// Runs the named steps, or all.
@@ -60,6 +66,7 @@ pub(crate) fn source_steps() -> Vec<Step<'static>> {
         Step::new("headers", "every .rs file begins with a `//!` comment", || {
             Ok(headers::findings(&tracked::text_files()?))
         }),
+        Step::new("leftovers", "no files that tools leave behind", || Ok(leftovers::findings(&tracked::paths()?))),
         Step::new("scan", "banned words in sources", || {
             let workspace = Workspace::read()?;
             Ok(scan::findings(&tracked::text_files()?, &workspace))

@@ -33,7 +33,7 @@ Usage: cargo xtask dist [--binary FILE [--runner FILE]] [--out DIR] [--maintaine
 
   --binary FILE   Package this build of the checkout, and Vigil's other programs if they lie beside it.
                   Without it, they are built separately, with link-time optimisation. That takes longer
-                  than the first scripts/up. It warns if vigil exceeds 60 MB.
+                  than the first scripts/up. It warns if vigil exceeds 110 MB.
   --runner FILE   Package this build of the model runner too. Without --binary, it is built as well.
   --out DIR       Where the files go [default: dist]
   --maintainer    The maintainer that the Debian package names

@@ -67,7 +67,8 @@ fn fuzz(fuzzer: &Path, folder: &Path, seconds: u64) -> Result<Vec<PathBuf>, Erro
 
     let log = folder.join("log");
     let mut command = Command::new(fuzzer);
-    command.current_dir(folder).env("VIGIL_FUZZ_FOLDER", folder);
+    // It reads its seeds from the sources, and then changes to the folder.
+    command.current_dir("tests/fuzz").env("VIGIL_FUZZ_FOLDER", folder);
     command.args(OPTIONS).arg(format!("-max_total_time={seconds}")).args(["corpus", "seeds"]);
     command.stderr(File::create(&log).map_err(Error::file(&log))?);
     let has_finished = cargo::succeeds(&mut command)?;

@@ -1,6 +1,7 @@
 //! Starts `cargo nextest`, and reads its lists and reports.
 
 use std::collections::BTreeSet;
+use std::fmt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -12,7 +13,7 @@ use crate::cargo;
 use crate::error::Error;
 
 /// A compiled test target.
-#[derive(Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct TestBinary {
     /// Its name in nextest, such as `vigil-query` or `vigil-tests::cluster`.
     pub(crate) id: String,
@@ -25,16 +26,45 @@ impl TestBinary {
     }
 }
 
-/// The result of one test.
-#[derive(Debug, Default, PartialEq)]
-pub(crate) struct TestCase {
+/// Names one test.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct TestId {
     /// The id of its binary.
     pub(crate) binary: String,
     pub(crate) name: String,
+}
+
+impl TestId {
+    /// The expression with which nextest selects it.
+    pub(crate) fn filter(&self) -> String {
+        format!("binary_id(={}) & test(={})", self.binary, self.name)
+    }
+}
+
+impl fmt::Display for TestId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.binary, self.name)
+    }
+}
+
+/// The result of one test.
+#[derive(Debug, Default, PartialEq)]
+pub(crate) struct TestCase {
+    pub(crate) id: TestId,
     pub(crate) seconds: f64,
     pub(crate) failed: bool,
+    /// What it has printed, if it failed.
+    pub(crate) output: String,
     /// What it could not test, from the lines of its output that begin with `skipped: `.
     pub(crate) reasons_for_skipping: BTreeSet<String>,
+}
+
+#[cfg(test)]
+impl TestCase {
+    /// A test of the binary `it` that has passed.
+    pub(crate) fn sample(name: &str) -> TestCase {
+        TestCase { id: TestId { binary: "it".to_owned(), name: name.to_owned() }, ..TestCase::default() }
+    }
 }
 
 /// A command for nextest, which is installed first if it is missing.
@@ -55,12 +85,29 @@ pub(crate) fn binaries(cargo_arguments: &[&str]) -> Result<Vec<TestBinary>, Erro
     binaries.iter().map(binary).collect()
 }
 
-/// Counts the tests that a run with these arguments selects.
-pub(crate) fn count(arguments: &[&str]) -> Result<usize, Error> {
+/// Lists the tests that a run with these arguments selects.
+pub(crate) fn tests(arguments: &[&str]) -> Result<Vec<TestId>, Error> {
     let listed = list("full", arguments)?;
     let suites = listed["rust-suites"].as_object().ok_or_else(|| Error::Report("it lists no tests".into()))?;
-    let tests = suites.values().filter_map(|suite| suite["testcases"].as_object()).flat_map(|tests| tests.values());
-    Ok(tests.filter(|test| test["filter-match"]["status"] == "matches").count())
+    let mut tests = Vec::new();
+    for (binary, suite) in suites {
+        let cases = suite["testcases"].as_object().into_iter().flatten();
+        let selected = cases.filter(|(_, case)| case["filter-match"]["status"] == "matches");
+        tests.extend(selected.map(|(name, _)| TestId { binary: binary.clone(), name: name.clone() }));
+    }
+    Ok(tests)
+}
+
+/// Reads the status and the test from a line such as `PASS [   0.004s] (  12/4797) vigil-query parse::empty`.
+/// Only the count of progress depends on this; results come from the report.
+pub(crate) fn finished_test(line: &str) -> Option<(&str, TestId)> {
+    let (status, rest) = line.trim_start().split_once(" [")?;
+    let (seconds, rest) = rest.split_once("s] ")?;
+    // A test that is still running has `>` before its time.
+    seconds.trim().parse::<f64>().ok()?;
+    let test = rest.split_once(") ").map_or(rest, |(_count, test)| test);
+    let (binary, name) = test.trim().split_once(' ')?;
+    Some((status, TestId { binary: binary.to_owned(), name: name.trim().to_owned() }))
 }
 
 fn list(kind: &str, arguments: &[&str]) -> Result<Value, Error> {
@@ -87,8 +134,7 @@ fn parse_report(xml: &str) -> Result<Vec<TestCase>, quick_xml::Error> {
         };
         match (element.name().as_ref(), cases.last_mut()) {
             (b"testcase", _) => cases.push(TestCase {
-                binary: attribute(&element, "classname")?,
-                name: attribute(&element, "name")?,
+                id: TestId { binary: attribute(&element, "classname")?, name: attribute(&element, "name")? },
                 seconds: attribute(&element, "time")?.parse().unwrap_or_default(),
                 ..TestCase::default()
             }),
@@ -98,6 +144,9 @@ fn parse_report(xml: &str) -> Result<Vec<TestCase>, quick_xml::Error> {
                 let output = quick_xml::escape::unescape(&escaped)?;
                 let reasons = output.lines().filter_map(|line| line.strip_prefix("skipped: "));
                 case.reasons_for_skipping.extend(reasons.map(str::to_owned));
+                if case.failed {
+                    case.output += &output;
+                }
             }
             _ => {}
         }
@@ -129,8 +178,7 @@ skipped: it needs &apos;unshare&apos;</system-err></testcase>
         let cases = parse_report(report).unwrap();
 
         let passes = TestCase {
-            binary: "vigil-query::it".to_owned(),
-            name: "a::passes".to_owned(),
+            id: TestId { binary: "vigil-query::it".to_owned(), name: "a::passes".to_owned() },
             seconds: 1.5,
             ..TestCase::default()
         };
@@ -139,5 +187,15 @@ skipped: it needs &apos;unshare&apos;</system-err></testcase>
         let reasons: Vec<&String> = cases.iter().flat_map(|case| &case.reasons_for_skipping).collect();
         assert_eq!(reasons, ["it needs 'unshare'"]);
         assert_eq!(cases[3].reasons_for_skipping.len(), 1);
+        assert_eq!(cases[1].output, "not skipped: no");
+    }
+
+    #[test]
+    fn only_a_test_that_has_ended_counts_as_finished() {
+        let finished = |line| finished_test(line).map(|(status, id)| format!("{status}: {id}"));
+        assert_eq!(finished("        PASS [   0.004s] (  12/4797) it a::b").unwrap(), "PASS: it a::b");
+        assert_eq!(finished("     TIMEOUT [ 600.004s] it a::b").unwrap(), "TIMEOUT: it a::b");
+        assert_eq!(finished("        SLOW [> 60.000s] (─────────) it a::b"), None);
+        assert_eq!(finished("    Starting 4797 tests across 120 binaries"), None);
     }
 }

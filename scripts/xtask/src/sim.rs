@@ -36,7 +36,7 @@ Usage: cargo xtask sim [--seeds N] [--from S] [--world W] [--jobs N] [--keep-goi
 ";
 
 /// The simulator, a binary of the crate with the same name.
-const PROGRAM: &str = "vigil-simulations";
+pub(crate) const PROGRAM: &str = "vigil-simulations";
 
 /// Number of new seeds per world that must pass before a change is shared, in addition to those in regressions.txt.
 const SEEDS: u64 = 300;
@@ -44,12 +44,12 @@ const SEEDS: u64 = 300;
 const FIRST_SEED_MAX: u64 = 1_000_000_000;
 
 /// The arguments for the simulator.
-struct Plan(Vec<String>);
+pub(crate) struct Plan(Vec<String>);
 
 impl Plan {
     /// The seeds of the test suite. They follow from the simulated code, so each change of it meets new ones, and a run
     /// in CI repeats the developer's.
-    fn for_suite(workspace: &Workspace) -> Result<Plan, Error> {
+    pub(crate) fn for_suite(workspace: &Workspace) -> Result<Plan, Error> {
         let simulator = workspace.find(PROGRAM)?;
         let simulated = workspace.members.iter().filter(|member| simulator.imports.contains(&member.name));
         let folders: Vec<String> = simulated.chain([simulator]).map(|it| format!("{}/src/", it.folder)).collect();
@@ -61,6 +61,11 @@ impl Plan {
         }
         let from = hasher.finish() % FIRST_SEED_MAX;
         Ok(Plan(["seeds", "--seeds", &SEEDS.to_string(), "--from", &from.to_string()].map(str::to_owned).into()))
+    }
+
+    /// The arguments, separated by spaces.
+    pub(crate) fn line(&self) -> String {
+        self.0.join(" ")
     }
 }
 
@@ -115,7 +120,7 @@ mod tests {
 
     fn words(line: &str) -> Result<String, Error> {
         let args = Args::new("sim", line.split_whitespace().map(str::to_owned).collect());
-        parse(args).map(|plan| plan.0.join(" "))
+        parse(args).map(|plan| plan.line())
     }
 
     #[test]

@@ -42,7 +42,8 @@ pub(crate) fn enter() -> Result<Snapshot, Error> {
     Ok(Snapshot { _lock: Some(lock) })
 }
 
-fn cache() -> Result<PathBuf, Error> {
+/// Returns the directory for everything that is built or fetched.
+pub(crate) fn cache() -> Result<PathBuf, Error> {
     let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     let cache = variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
     Ok(cache.ok_or(Error::NoCache)?.join("vigil"))
@@ -107,7 +108,7 @@ impl Entry {
 }
 
 /// Makes `copy` hold exactly these files of `checkout`, without touching those that it has already.
-fn update(checkout: &Path, paths: &[String], copy: &Path) -> Result<(), Error> {
+pub(crate) fn update(checkout: &Path, paths: &[String], copy: &Path) -> Result<(), Error> {
     let mut unchanged = BTreeSet::new();
     let mut changed = Vec::new();
     for path in paths {

@@ -1,9 +1,14 @@
 //! `cargo xtask test`: checks the sources, builds and lints everything, and runs all tests in one pool.
 
 mod build;
+mod fingerprints;
 mod history;
 mod inputs;
 mod pool;
+mod progress;
+mod selection;
+mod verdict;
+mod views;
 
 use std::process::Command;
 use std::sync::OnceLock;
@@ -14,18 +19,22 @@ use crate::step::{Report, Step};
 use crate::workspace::Workspace;
 use crate::{cargo, check, doc_examples, quick, snapshot};
 use build::Built;
-use pool::Selection;
+use progress::Progress;
+use verdict::Strictness;
 
 pub(crate) const HELP: &str = "\
 Runs everything that must pass before a change is shared. All steps run, even after a failed test.
 
-Usage: cargo xtask test [--all]
+Usage: cargo xtask test [--all] [--quick] [--strict]
        cargo xtask test CRATE [FILTER…]
 
-  --all    also runs the tests that have passed on this machine with the same inputs
-  CRATE    runs only the tests of this crate, named like `vigil-query` or `index/query`, in the quick
-           build of `cargo xtask build`; `tests` has the black-box tests
-  FILTER   runs only the tests with this word in their names
+  --all     also runs the tests that have passed on this machine with the same inputs
+  --quick   leaves out the tests that start real processes, such as nodes or a browser
+  --strict  fails if a test is unsteady. A test with real processes that fails is run once more, alone, at the
+            end. If it passes then, it is reported as unsteady, and without this flag the run passes.
+  CRATE     runs only the tests of this crate, named like `vigil-query` or `index/query`, in the quick
+            build of `cargo xtask build`; `tests` has the black-box tests
+  FILTER    runs only the tests with this word in their names
 
 The whole run works on a snapshot of the checkout, so you can go on editing. Its steps are:
 
@@ -37,29 +46,68 @@ The whole run works on a snapshot of the checkout, so you can go on editing. Its
                 the web interface, the SDKs, the model runner, the manual, the packages and deploy/
 ";
 
+#[derive(Clone, Copy, PartialEq)]
+struct Options {
+    memory: Memory,
+    scope: Scope,
+    strictness: Strictness,
+}
+
+/// What to do with the memory of tests that have passed with their present inputs.
+#[derive(Clone, Copy, PartialEq)]
+enum Memory {
+    Use,
+    Ignore,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Scope {
+    Whole,
+    /// Only the tests that start no real processes.
+    Quick,
+}
+
+impl Options {
+    const DEFAULT: Options = Options { memory: Memory::Use, scope: Scope::Whole, strictness: Strictness::Lenient };
+
+    fn take_from(args: &mut Args) -> Options {
+        Options {
+            memory: if args.flag("--all") { Memory::Ignore } else { Memory::Use },
+            scope: if args.flag("--quick") { Scope::Quick } else { Scope::Whole },
+            strictness: if args.flag("--strict") { Strictness::Strict } else { Strictness::Lenient },
+        }
+    }
+}
+
 /// Runs the whole suite, or the tests of one crate.
 pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
-    let selection = if args.flag("--all") { Selection::All } else { Selection::Changed };
+    let options = Options::take_from(&mut args);
     let mut report = Report::new();
     match args.words()?.split_first() {
+        Some(_) if options != Options::DEFAULT => {
+            return Err(args.usage("--all, --quick and --strict are for the whole suite, not for a crate".to_owned()));
+        }
         Some((name, filters)) => report.run(&[Step::new("tests", name, || quick::test(name, filters))]),
         None => {
             let _snapshot = snapshot::enter()?;
-            run_everything(&Workspace::read()?, selection, &mut report);
+            let workspace = Workspace::read()?;
+            Progress::report_during(|progress| run_everything(&workspace, options, progress, &mut report));
         }
     }
     Ok(report.finish())
 }
 
-fn run_everything(workspace: &Workspace, selection: Selection, report: &mut Report) {
+fn run_everything(workspace: &Workspace, options: Options, progress: &Progress, report: &mut Report) {
     let built = OnceLock::new();
     let build_step = Step::new("build", "the programs and all tests", || {
-        let result = Built::everything()?;
+        let result = Built::everything(workspace, progress)?;
         built.get_or_init(|| result);
         Ok(Vec::new())
     });
     let mut preparation = check::source_steps();
-    preparation.push(Step::new("tools", "the clients and servers that tests use", fetch_tools));
+    if options.scope == Scope::Whole {
+        preparation.push(Step::new("tools", "the clients and servers that tests use", fetch_tools));
+    }
     report.run_side_by_side(&[&preparation, &[build_step]]);
     let Some(built) = built.get() else {
         return report.skip("clippy and all tests", "the build failed");
@@ -68,10 +116,10 @@ fn run_everything(workspace: &Workspace, selection: Selection, report: &mut Repo
     let summary = OnceLock::new();
     report.run(&[
         Step::new("clippy", "no warning in any target", || Ok(built.warnings.iter().cloned().collect())),
-        Step::new("tests", "all tests, the longest first", || {
-            let outcome = pool::run(workspace, built, selection)?;
-            summary.get_or_init(|| outcome.summary);
-            Ok([outcome.failures, doc_tests()?].concat())
+        Step::new("tests", "the longest first", || {
+            let verdict = selection::run(workspace, built, options, progress)?;
+            summary.get_or_init(|| verdict.summary);
+            Ok([verdict.failures, doc_tests()?].concat())
         }),
     ]);
     report.add_notes(summary.into_inner().unwrap_or_default());

@@ -2,13 +2,14 @@
 //!
 //! `src/suite/inputs.rs` lists what each depends on. A script that cannot run here says why, after `skipped: `.
 
-use std::path::Path;
+use std::path::PathBuf;
 use std::process::Command;
 
 const XTASK: &str = env!("CARGO_BIN_EXE_xtask");
 
 fn run(program: &str, arguments: &[&str]) {
-    let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    // A test starts in the folder of its crate.
+    let repository = std::fs::canonicalize("../..").expect("the repository is there");
     let mut command = Command::new(repository.join(program));
     command.args(arguments).current_dir(repository).env("VIGIL_XTASK", XTASK);
     let status = command.status().expect("the script starts");
@@ -51,8 +52,13 @@ fn packages() {
 }
 
 #[test]
-fn python() {
-    run("scripts/test-python", &[]);
+fn python_processes() {
+    run("scripts/test-python", &["--only=processes"]);
+}
+
+#[test]
+fn python_sources() {
+    run("scripts/test-python", &["--only=sources"]);
 }
 
 #[test]
@@ -62,7 +68,9 @@ fn sdks() {
 
 #[test]
 fn simulations() {
-    run(XTASK, &["sim", "--suite"]);
+    let variable = |name| std::env::var(name).expect("the suite sets it");
+    let simulator = PathBuf::from(variable("VIGIL_BIN")).with_file_name("vigil-simulations");
+    run(&simulator.to_string_lossy(), &variable("SUITE_SIMULATIONS").split(' ').collect::<Vec<_>>());
 }
 
 #[test]

@@ -16,6 +16,17 @@ settings.register_profile(
 )
 settings.load_profile("fixed")
 
+# What a test module imports, and the fixtures that a test uses, to start real processes.
+STARTERS = {"subprocess", "python", "script", "Node", "Server"}
+STARTING_FIXTURES = {"node", "postgresql", "mariadb", "s3", "serve"}
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items):
+    for item in items:
+        if STARTERS & set(vars(item.module)) or STARTING_FIXTURES & set(item.fixturenames):
+            item.add_marker("processes")
+
 
 @pytest.fixture(autouse=True)
 def isolated(tmp_path, monkeypatch):

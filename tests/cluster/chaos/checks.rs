@@ -69,7 +69,7 @@ impl World {
     fn check_copies(&self) {
         let skipped_at = Cell::new(Instant::now());
         let take_census = |site: &Site| {
-            if skipped_at.get().elapsed() > SKIP_EVERY {
+            if skipped_at.get().elapsed() >= SKIP_EVERY {
                 skipped_at.set(Instant::now());
                 self.advance_clocks(COLD_PASS);
             }

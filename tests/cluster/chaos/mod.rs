@@ -57,6 +57,7 @@ fn every_promise_holds_through_every_fault() {
         world.suffer(fault);
         world.check_healed();
         world.check_incident(&alarm);
+        // no deadline: a soak goes on for the time that it was asked to
         if left.is_empty() && begun.elapsed() < duration {
             left = Fault::ALL.to_vec();
         }

@@ -36,6 +36,7 @@ impl Campaign {
         };
         let target = TARGETS.iter().find(|target| folder.ends_with(target.name)).expect("the folder names a target");
         seeds::write(target, &folder).expect("the seeds can be written");
+        env::set_current_dir(&folder).expect("the folder is there");
         panic::set_hook(Box::new(|info| {
             let place = info.location().map(ToString::to_string).unwrap_or_default();
             LATEST.set(Panic { place, report: info.to_string() });

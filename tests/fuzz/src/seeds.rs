@@ -42,7 +42,8 @@ pub(crate) fn of(target: &Target) -> io::Result<Vec<Vec<u8>>> {
         Seeds::Built(build) => return Ok(build()),
         Seeds::Examples(paths) => paths,
     };
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    // The tests and the fuzzer are started in the folder of this crate.
+    let root = Path::new("../..");
     let mut examples = BTreeSet::new();
     for path in paths {
         collect(&root.join(path), &mut examples)?;

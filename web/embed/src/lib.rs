@@ -3,3 +3,6 @@
 
 /// Every file: the path at which it is served, and its content. A path with `.gz` appended has compressed content.
 pub static FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
+
+/// Like [`FILES`], without the manual.
+pub static PAGES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/pages.rs"));

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{pure, runtime};
+use super::{pure, runtime, test_rules};
 use crate::source::{Line, lines, test_lines, test_modules, use_paths, words};
 use crate::tracked::TextFile;
 use crate::workspace::Workspace;
@@ -32,6 +32,7 @@ pub(super) fn findings(files: &[TextFile], workspace: &Workspace) -> Vec<String>
     let for_tests = test_files(files);
     let mut findings = Vec::new();
     for file in files {
+        findings.extend(test_rules::findings(file));
         if file.path.ends_with(".rs") {
             let pure = pure_folders.iter().any(|folder| file.path.starts_with(folder));
             findings.extend(in_rust(file, pure, for_tests.contains(&file.path)));

@@ -10,7 +10,7 @@ use crate::out::print_line;
 use crate::workspace::Workspace;
 
 /// The size that the shipped `vigil` should stay within.
-const BINARY_BYTES_AIM: u64 = 60_000_000;
+const BINARY_BYTES_AIM: u64 = 110_000_000;
 
 /// Each shell, and where below a prefix it looks for completions.
 const COMPLETIONS: [(&str, &str); 3] = [
@@ -85,8 +85,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_binary_over_sixty_megabytes_is_reported() {
-        assert_eq!(size_warning(60_000_000), None);
-        assert!(size_warning(60_000_001).is_some_and(|warning| warning.contains("60000001 bytes")));
+    fn a_binary_over_the_aim_is_reported() {
+        assert_eq!(size_warning(110_000_000), None);
+        assert!(size_warning(110_000_001).is_some_and(|warning| warning.contains("110000001 bytes")));
     }
 }

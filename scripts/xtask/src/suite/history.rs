@@ -3,10 +3,16 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use blake3::Hash;
 
 use super::inputs::Group;
 use crate::error::Error;
 use crate::nextest::TestCase;
+
+/// How long a pass counts. The fingerprint cannot cover all of a machine, such as the servers that tests fetch by name.
+const PASS_LIFETIME: Duration = Duration::from_secs(7 * 24 * 3_600);
 
 /// The seconds of each test, by binary and name.
 pub(super) type Durations = BTreeMap<String, BTreeMap<String, f64>>;
@@ -29,30 +35,42 @@ impl History {
         Ok(history)
     }
 
-    pub(super) fn path(&self, name: &str) -> PathBuf {
+    pub(super) fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
         self.folder.join(name)
     }
 
-    pub(super) fn has_passed(&self, group: &Group) -> bool {
-        self.mark(group).is_file()
+    /// Whether a group with this fingerprint has passed lately. In doubt, it has not.
+    pub(super) fn has_passed(&self, fingerprint: &Hash) -> bool {
+        let passed_at = fs::metadata(self.mark(fingerprint)).and_then(|mark| mark.modified());
+        passed_at.is_ok_and(|time| time.elapsed().is_ok_and(|age| age < PASS_LIFETIME))
     }
 
     /// Records the results of a group. A failure withdraws an earlier pass, even if other tests have not run.
-    pub(super) fn record(&self, group: &Group, cases: &[TestCase], coverage: Coverage) -> Result<(), Error> {
-        let mut own = cases.iter().filter(|case| group.contains(case));
+    pub(super) fn record(
+        &self,
+        group: &Group,
+        fingerprint: &Hash,
+        cases: &[TestCase],
+        coverage: Coverage,
+    ) -> Result<(), Error> {
+        let mut own = cases.iter().filter(|case| group.contains(&case.id));
         let passed = own.all(|case| !case.failed && case.reasons_for_skipping.is_empty());
-        let mark = self.mark(group);
+        let mark = self.mark(fingerprint);
         if passed && coverage == Coverage::Complete {
             fs::write(&mark, group.name()).map_err(Error::file(mark))
-        } else if !passed && self.has_passed(group) {
+        } else if !passed && mark.is_file() {
             fs::remove_file(&mark).map_err(Error::file(mark))
         } else {
             Ok(())
         }
     }
 
-    fn mark(&self, group: &Group) -> PathBuf {
-        self.path("passed").join(group.inputs.to_hex().as_str())
+    fn mark(&self, fingerprint: &Hash) -> PathBuf {
+        self.path("passed").join(fingerprint.to_hex().as_str())
     }
 
     /// Durations only decide the order of tests, so a missing or damaged file counts as empty.
@@ -64,7 +82,7 @@ impl History {
     pub(super) fn record_durations(&self, cases: &[TestCase]) -> Result<(), Error> {
         let mut durations = self.durations();
         for case in cases {
-            durations.entry(case.binary.clone()).or_default().insert(case.name.clone(), case.seconds);
+            durations.entry(case.id.binary.clone()).or_default().insert(case.id.name.clone(), case.seconds);
         }
         let path = self.path("durations.json");
         fs::write(&path, serde_json::json!(durations).to_string()).map_err(Error::file(path))
@@ -75,37 +93,44 @@ impl History {
 mod tests {
     use super::*;
 
-    fn group(test: Option<&'static str>, inputs: &str) -> Group {
-        Group { binary: "it".to_owned(), test, inputs: blake3::hash(inputs.as_bytes()) }
-    }
-
-    fn case(name: &str) -> TestCase {
-        TestCase { binary: "it".to_owned(), name: name.to_owned(), ..TestCase::default() }
-    }
-
     #[test]
     fn a_pass_holds_only_for_its_inputs_and_until_they_fail() {
         let target = tempfile::tempdir().unwrap();
         let history = History::open(target.path()).unwrap();
-        history.record(&group(None, "old"), &[case("a")], Coverage::Partial).unwrap();
-        assert!(!history.has_passed(&group(None, "old")));
-        history.record(&group(None, "old"), &[case("a")], Coverage::Complete).unwrap();
-        assert!(history.has_passed(&group(None, "old")));
-        assert!(!history.has_passed(&group(None, "new")));
+        let (group, old) = (Group::sample("it", None), blake3::hash(b"old"));
+        history.record(&group, &old, &[TestCase::sample("a")], Coverage::Partial).unwrap();
+        assert!(!history.has_passed(&old));
+        history.record(&group, &old, &[TestCase::sample("a")], Coverage::Complete).unwrap();
+        assert!(history.has_passed(&old));
+        assert!(!history.has_passed(&blake3::hash(b"new")));
 
-        history
-            .record(&group(None, "old"), &[case("a"), TestCase { failed: true, ..case("b") }], Coverage::Partial)
-            .unwrap();
-        assert!(!history.has_passed(&group(None, "old")));
+        let cases = [TestCase::sample("a"), TestCase { failed: true, ..TestCase::sample("b") }];
+        history.record(&group, &old, &cases, Coverage::Partial).unwrap();
+        assert!(!history.has_passed(&old));
+    }
+
+    #[test]
+    fn a_pass_expires() {
+        let target = tempfile::tempdir().unwrap();
+        let history = History::open(target.path()).unwrap();
+        let fingerprint = blake3::hash(b"");
+        history.record(&Group::sample("it", None), &fingerprint, &[], Coverage::Complete).unwrap();
+        let long_ago = std::time::SystemTime::now() - PASS_LIFETIME;
+        fs::File::open(history.mark(&fingerprint)).unwrap().set_modified(long_ago).unwrap();
+        assert!(!history.has_passed(&fingerprint));
     }
 
     #[test]
     fn a_test_that_skipped_itself_is_no_pass_for_its_own_group() {
         let target = tempfile::tempdir().unwrap();
         let history = History::open(target.path()).unwrap();
-        let cases = [case("a"), TestCase { reasons_for_skipping: ["no server".to_owned()].into(), ..case("b") }];
-        let groups = [group(Some("a"), "a"), group(Some("b"), "b")];
-        groups.iter().for_each(|group| history.record(group, &cases, Coverage::Complete).unwrap());
-        assert_eq!(groups.map(|group| history.has_passed(&group)), [true, false]);
+        let skipped = TestCase { reasons_for_skipping: ["no server".to_owned()].into(), ..TestCase::sample("b") };
+        let cases = [TestCase::sample("a"), skipped];
+        let has_passed = ["a", "b"].map(|test| {
+            let fingerprint = blake3::hash(test.as_bytes());
+            history.record(&Group::sample("it", Some(test)), &fingerprint, &cases, Coverage::Complete).unwrap();
+            history.has_passed(&fingerprint)
+        });
+        assert_eq!(has_passed, [true, false]);
     }
 }

@@ -1,106 +1,138 @@
-//! Runs all tests in one pool of nextest, the longest first, without those that have passed with the same inputs.
+//! Runs tests in one pool of nextest, the longest first, and gives failed tests with real processes a second attempt.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::ErrorKind;
-use std::num::NonZero;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use super::build::{ALL_TESTS, Built};
-use super::history::{Coverage, Durations, History};
-use super::inputs::{self, Group};
-use crate::cargo;
+use super::build::ALL_TESTS;
+use super::history::Durations;
+use super::inputs::{Group, Processes, SCRIPTS_BINARY};
+use super::progress::{Progress, Stage};
+use super::views::Views;
 use crate::error::Error;
-use crate::nextest::{self, TestCase};
-use crate::out::print_line;
-use crate::workspace::Workspace;
+use crate::nextest::{self, TestCase, TestId};
+use crate::out::{complain, print_line};
+use crate::{cargo, sim};
 
 /// Black-box tests often wait. With twice as many, nodes miss their deadline for stopping.
 /// `.config/nextest.toml` says which tests take several slots.
 const SLOTS_PER_PROCESSOR: usize = 3;
-const SLOWEST_SHOWN: usize = 15;
+/// Most tests take two slots.
+const SLOTS_PER_TEST: f64 = 1.5;
 /// Shorter tests run in the order of their names.
 const LONG_TEST_SECONDS: f64 = 10.0;
 /// The scripts come before all of these, with 99 and 100.
 const PRIORITY_MAX: f64 = 98.0;
 
-/// Which tests to run.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Selection {
-    All,
-    /// Those that have not passed on this machine with their present inputs.
-    Changed,
+/// The seconds that a test takes on average, for estimates on a machine where it has never run.
+const SCRIPT_SECONDS: f64 = 300.0;
+const PROCESS_TEST_SECONDS: f64 = 5.0;
+const OTHER_TEST_SECONDS: f64 = 0.2;
+
+/// What the attempts of one run share.
+pub(super) struct Pool<'a> {
+    pub(super) groups: &'a [&'a Group],
+    pub(super) views: Views,
+    pub(super) durations: Durations,
+    /// The arguments of the simulator.
+    pub(super) simulations: sim::Plan,
+    /// Receives nextest's settings and reports.
+    pub(super) folder: &'a Path,
+    pub(super) progress: &'a Progress,
 }
 
-pub(super) struct Outcome {
-    pub(super) failures: Vec<String>,
-    /// Lines about the slowest tests, and about those that did not run.
-    pub(super) summary: Vec<String>,
+/// The results of one run of nextest.
+pub(super) struct Attempt {
+    pub(super) cases: Vec<TestCase>,
+    /// Whether every selected test has a result, and nextest itself has not failed.
+    pub(super) is_complete: bool,
 }
 
-pub(super) fn run(workspace: &Workspace, built: &Built, selection: Selection) -> Result<Outcome, Error> {
-    let history = History::open(&workspace.target_directory)?;
-    let programs = inputs::hash_programs(built)?;
-    let is_skipped = |group: &Group| selection == Selection::Changed && history.has_passed(group);
-    let (skipped, due): (Vec<Group>, Vec<Group>) = inputs::groups(workspace, built)?.into_iter().partition(is_skipped);
-    let skipped_note = note_on_skipped(&skipped);
-    skipped_note.iter().for_each(|line| print_line(line));
-
-    let Run { cases, succeeded, is_complete } = run_nextest(&history, built, &skipped)?;
-    history.record_durations(&cases)?;
-    let were_replaced = inputs::hash_programs(built)? != programs;
-    let coverage = if is_complete && !were_replaced { Coverage::Complete } else { Coverage::Partial };
-    due.iter().try_for_each(|group| history.record(group, &cases, coverage))?;
-
-    let failed = cases.iter().filter(|case| case.failed);
-    let mut failures: Vec<String> = failed.map(|case| format!("{} {} failed", case.binary, case.name)).collect();
-    if !succeeded && failures.is_empty() {
-        failures.push("nextest failed; see its output above".to_owned());
+impl Pool<'_> {
+    /// Runs these tests, which are all those of its groups.
+    pub(super) fn first_attempt(&self, tests: &[TestId]) -> Result<Attempt, Error> {
+        let slots = cargo::processors() * SLOTS_PER_PROCESSOR;
+        self.progress.begin(Stage::new("tests run", slots as f64 / SLOTS_PER_TEST, self.expected_seconds(tests)));
+        let filters: Vec<String> = self.groups.iter().map(|group| group.filter()).collect();
+        self.run(tests, &filters, &[format!("--test-threads={slots}")], "junit.xml")
     }
-    if were_replaced {
-        failures.push("another build has replaced the programs while they were tested; run the tests again".to_owned());
+
+    /// Runs the failed tests with real processes again, one at a time. The first that fails again decides the run, and
+    /// ends this attempt: after a real break, many tests would each wait for their time limit.
+    pub(super) fn second_attempt(&self, first: &Attempt) -> Result<Vec<TestCase>, Error> {
+        let tests = deserving_second_attempt(&first.cases, self.groups);
+        if !tests.is_empty() {
+            print_line(&format!("running the failed tests with real processes again, each alone: {}", tests.len()));
+        }
+        self.progress.begin(Stage::new("failed tests run again", 1.0, self.expected_seconds(&tests)));
+        let filters: Vec<String> = tests.iter().map(TestId::filter).collect();
+        let arguments = ["--test-threads=1", "--fail-fast"].map(str::to_owned);
+        Ok(self.run(&tests, &filters, &arguments, "second-attempt.xml")?.cases)
     }
-    let reasons: BTreeSet<&String> = cases.iter().flat_map(|case| &case.reasons_for_skipping).collect();
-    let mut summary = slowest(&cases);
-    summary.extend(skipped_note);
-    summary.extend(reasons.iter().map(|reason| format!("not run: some tests, because {reason}")));
-    Ok(Outcome { failures, summary })
+
+    fn run(&self, tests: &[TestId], filters: &[String], arguments: &[String], report: &str) -> Result<Attempt, Error> {
+        let report = self.folder.join(report);
+        match fs::remove_file(&report) {
+            Err(cause) if cause.kind() != ErrorKind::NotFound => return Err(Error::File { path: report, cause }),
+            _ => {}
+        }
+        if tests.is_empty() {
+            return Ok(Attempt { cases: Vec::new(), is_complete: true });
+        }
+
+        let mut command = nextest::command("run");
+        command.arg("--cargo-quiet").args(ALL_TESTS).arg("--profile=suite").args(arguments);
+        command.args(filters.iter().map(|filter| format!("--filterset={filter}")));
+        command.arg(format!("--tool-config-file=xtask:{}", self.write_settings(&report)?.display()));
+        command.env("SUITE_SIMULATIONS", self.simulations.line());
+        self.views.apply_to(&mut command);
+        let succeeded = cargo::follow_errors(&mut command, |line| self.show(line))?;
+
+        let cases = nextest::read_report(&report)?;
+        let is_explained = succeeded || cases.iter().any(|case| case.failed);
+        Ok(Attempt { is_complete: cases.len() == tests.len() && is_explained, cases })
+    }
+
+    /// Passes on a line of nextest, unless it only says that one of thousands of tests has passed.
+    fn show(&self, line: &str) {
+        if let Some((status, id)) = nextest::finished_test(line) {
+            self.progress.finish(&id.to_string());
+            if status == "PASS" && id.binary != SCRIPTS_BINARY {
+                return;
+            }
+        }
+        complain(line);
+    }
+
+    fn write_settings(&self, report: &Path) -> Result<PathBuf, Error> {
+        let mut durations = self.durations.clone();
+        // nextest refuses a filter that names an unknown program.
+        durations.retain(|id, _| self.groups.iter().any(|group| group.binary.id == *id));
+        let path = self.folder.join("nextest.toml");
+        fs::write(&path, settings_of_run(report, &durations)).map_err(Error::file(&path))?;
+        Ok(path)
+    }
+
+    fn expected_seconds(&self, tests: &[TestId]) -> BTreeMap<String, f64> {
+        let expected = |id: &TestId| match self.durations.get(&id.binary).and_then(|tests| tests.get(&id.name)) {
+            Some(seconds) => *seconds,
+            None if id.binary == SCRIPTS_BINARY => SCRIPT_SECONDS,
+            None if has_real_processes(id, self.groups) => PROCESS_TEST_SECONDS,
+            None => OTHER_TEST_SECONDS,
+        };
+        tests.iter().map(|id| (id.to_string(), expected(id))).collect()
+    }
 }
 
-struct Run {
-    cases: Vec<TestCase>,
-    succeeded: bool,
-    /// Whether every selected test has a result. After an interruption, the missing ones have not passed.
-    is_complete: bool,
+/// A test without processes, simulations included, does the same at each attempt. If it does not, that is its bug.
+fn deserving_second_attempt(cases: &[TestCase], groups: &[&Group]) -> Vec<TestId> {
+    let failed = cases.iter().filter(|case| case.failed).map(|case| case.id.clone());
+    failed.filter(|id| has_real_processes(id, groups)).collect()
 }
 
-fn run_nextest(history: &History, built: &Built, skipped: &[Group]) -> Result<Run, Error> {
-    let report = history.path("junit.xml");
-    match fs::remove_file(&report) {
-        Err(cause) if cause.kind() != ErrorKind::NotFound => return Err(Error::File { path: report, cause }),
-        _ => {}
-    }
-    let mut durations = history.durations();
-    // nextest refuses a filter that names an unknown program.
-    durations.retain(|id, _| built.tests.iter().any(|binary| binary.id == *id));
-    let settings = history.path("nextest.toml");
-    fs::write(&settings, settings_of_run(&report, &durations)).map_err(Error::file(&settings))?;
-
-    let filter = skipped.iter().fold("all()".to_owned(), |filter, group| format!("{filter} - {}", group.filter()));
-    let selection = ["--profile=suite", "--filterset", &filter];
-    let selected = nextest::count(&[&ALL_TESTS[..], &selection].concat())?;
-    if selected == 0 {
-        return Ok(Run { cases: Vec::new(), succeeded: true, is_complete: true });
-    }
-
-    let slots = std::thread::available_parallelism().map_or(1, NonZero::get) * SLOTS_PER_PROCESSOR;
-    let mut command = nextest::command("run");
-    command.arg("--cargo-quiet").args(ALL_TESTS).args(selection).arg(format!("--test-threads={slots}"));
-    command.arg(format!("--tool-config-file=xtask:{}", settings.display()));
-    command.env("VIGIL_BIN", built.program("vigil")?);
-    let succeeded = cargo::succeeds(&mut command)?;
-    let cases = nextest::read_report(&report)?;
-    Ok(Run { is_complete: cases.len() == selected, cases, succeeded })
+fn has_real_processes(id: &TestId, groups: &[&Group]) -> bool {
+    groups.iter().any(|group| group.contains(id) && group.processes == Processes::Real)
 }
 
 /// Returns settings for nextest that name the report and put the long tests of earlier runs first.
@@ -112,29 +144,11 @@ fn settings_of_run(report: &Path, durations: &Durations) -> String {
     };
     for (binary, tests) in durations {
         for (name, seconds) in tests.iter().filter(|(_, seconds)| **seconds >= LONG_TEST_SECONDS) {
-            add(&format!("binary_id(={binary}) & test(={name})"), seconds.min(PRIORITY_MAX));
+            add(&TestId { binary: binary.clone(), name: name.clone() }.filter(), seconds.min(PRIORITY_MAX));
         }
     }
     add("package(vigil-tests)", 1.0);
     settings
-}
-
-fn note_on_skipped(skipped: &[Group]) -> Option<String> {
-    if skipped.is_empty() {
-        return None;
-    }
-    let (scripts, programs): (Vec<&Group>, Vec<&Group>) = skipped.iter().partition(|group| group.test.is_some());
-    let mut names: Vec<String> = scripts.iter().map(|script| script.name().to_owned()).collect();
-    names.push(format!("{} test programs", programs.len()));
-    Some(format!("skipped, because they have passed with the same inputs (`--all` runs them): {}", names.join(", ")))
-}
-
-fn slowest(cases: &[TestCase]) -> Vec<String> {
-    let mut cases: Vec<&TestCase> = cases.iter().collect();
-    cases.sort_by(|one, other| other.seconds.total_cmp(&one.seconds));
-    let line = |case: &&TestCase| format!("{:>7.1} s  {} {}", case.seconds, case.binary, case.name);
-    let heading = cases.first().map(|_| "the slowest tests:".to_owned());
-    heading.into_iter().chain(cases.iter().take(SLOWEST_SHOWN).map(line)).collect()
 }
 
 #[cfg(test)]
@@ -148,5 +162,14 @@ mod tests {
         assert!(settings.contains("test(=long)\"\npriority = 41\n"), "{settings}");
         assert!(settings.contains("test(=longest)\"\npriority = 98\n"), "{settings}");
         assert!(!settings.contains("short"), "{settings}");
+    }
+
+    #[test]
+    fn only_failed_tests_with_real_processes_are_run_again() {
+        let with_processes = |test| Group { processes: Processes::Real, ..Group::sample("it", Some(test)) };
+        let groups = [with_processes("browser"), with_processes("sdks"), Group::sample("it", Some("simulations"))];
+        let failed = |name| TestCase { failed: true, ..TestCase::sample(name) };
+        let cases = [failed("browser"), TestCase::sample("sdks"), failed("simulations")];
+        assert_eq!(deserving_second_attempt(&cases, &groups.each_ref()), [cases[0].id.clone()]);
     }
 }

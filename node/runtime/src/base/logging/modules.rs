@@ -78,7 +78,7 @@ mod tests {
     /// A module that was renamed would silently drop out of its level.
     #[test]
     fn every_target_names_a_rust_module() {
-        let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        let repository = Path::new("../..");
         for target in LogModule::ALL[1..].iter().flat_map(|module| targets(*module)) {
             let (package, module) = target.split_once("::").unwrap_or((target, "lib"));
             let folder = match package {

@@ -1,0 +1,131 @@
+//! Finds what makes tests unsteady, or lets them read files that are not among their declared inputs.
+
+use crate::source::{lines, words};
+use crate::tracked::TextFile;
+
+/// The tests with real processes.
+const TESTS: [&str; 2] = ["tests/", "web/tests/"];
+/// Benchmarks and long experiments, which the suite does not run, and the clients of the chaos test. They pause to set
+/// the rate of their load, not to wait for anything.
+const LOADS: [&str; 6] = [
+    "tests/src/bin/",
+    "tests/compare/",
+    "tests/fuzz/",
+    "tests/outages/",
+    "tests/week/",
+    "tests/cluster/chaos/clients.rs",
+];
+/// Has the one polling loop and the one deadline in Rust.
+const EVENTUALLY: &str = "tests/src/eventually.rs";
+/// Begins the one polling loop of a shell script.
+const SHELL_EVENTUALLY: &str = "eventually() {";
+/// Allows a pause on the same or the next line. The reason follows it.
+const NOTHING_HAPPENS: &str = "nothing happens: ";
+/// Allows a comparison of times in the same way.
+const NO_DEADLINE: &str = "no deadline: ";
+
+const PAUSES: [&str; 6] = ["sleep", "sleep_ms", "park_timeout", "setTimeout", "waitForTimeout", "networkidle"];
+/// That some time has passed, `elapsed() >=`, stays true on a slow machine.
+const DEADLINES: [&str; 6] =
+    ["elapsed() <", "elapsed() > ", "Instant::now() <", "Instant::now() >", "Instant::now() +", "Date.now() <"];
+
+/// Returns all findings, as `path:line: what`.
+pub(super) fn findings(file: &TextFile) -> Vec<String> {
+    let mut findings = waits_for_time(file);
+    findings.extend(compiled_in_folders(file));
+    findings.into_iter().map(|(line, what)| format!("{}:{}: {what}", file.path, line + 1)).collect()
+}
+
+fn waits_for_time(file: &TextFile) -> Vec<(usize, &'static str)> {
+    let is_in = |folders: &[&str]| folders.iter().any(|folder| file.path.starts_with(folder));
+    let is_code = [".rs", ".sh", ".py", ".ts", ".cjs"].iter().any(|ending| file.path.ends_with(ending));
+    if !is_code || !is_in(&TESTS) || is_in(&LOADS) || file.path == EVENTUALLY || file.path.ends_with(".measure.ts") {
+        return Vec::new();
+    }
+
+    // Whole lines, because a string may hold a shell script.
+    let lines: Vec<&str> = file.text.lines().collect();
+    let mut findings = Vec::new();
+    for (n, line) in lines.iter().enumerate() {
+        let is_comment = ["//", "# ", "* ", "/*"].iter().any(|start| line.trim_start().starts_with(start));
+        let has_marker = |marker| lines[n.saturating_sub(1)..=n].iter().any(|line| line.contains(marker));
+        if is_comment || line.starts_with(SHELL_EVENTUALLY) {
+            continue;
+        }
+        if has_pause(line) && !has_marker(NOTHING_HAPPENS) {
+            findings.push((n, "a test waits for a time; wait for a state with `eventually`, or use `throughout`"));
+        } else if DEADLINES.iter().any(|deadline| line.contains(deadline)) && !has_marker(NO_DEADLINE) {
+            findings.push((n, "a test has a deadline of its own; use `eventually`"));
+        }
+    }
+    findings
+}
+
+fn has_pause(line: &str) -> bool {
+    // These name the program, which tests start when they need a process that stays.
+    let line = ["sleep infinity", "\"sleep\"", "command -v sleep"]
+        .iter()
+        .fold(line.to_owned(), |line, name| line.replace(name, ""));
+    words(&line).any(|word| PAUSES.contains(&word))
+}
+
+/// The folder in which a test was compiled has all files, also those that its view lacks.
+fn compiled_in_folders(file: &TextFile) -> Vec<(usize, &'static str)> {
+    // The simulator is a program, and finds its own stories that way.
+    if !file.path.ends_with(".rs") || file.path.starts_with("simulations/src/") {
+        return Vec::new();
+    }
+    let lexed = lines(&file.text);
+    let is_found =
+        |(n, line): &(usize, &str)| lexed[*n].code.contains("env!(") && line.contains("(\"CARGO_MANIFEST_DIR");
+    let what = "a compiled-in folder; a test starts in the folder of its crate, so use a relative path";
+    file.text.lines().enumerate().filter(is_found).map(|(n, _)| (n, what)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn found(path: &str, text: &str) -> usize {
+        findings(&TextFile { path: path.to_owned(), text: text.to_owned() }).len()
+    }
+
+    #[test]
+    fn a_test_does_not_wait_for_a_time() {
+        let refused = [
+            ("tests/cli/a.rs", "std::thread::sleep(PAUSE);"),
+            ("tests/cli/a.rs", "use std::thread::sleep as nap;"),
+            ("tests/cli/a.rs", r#"shell("sleep 2; kill 1");"#),
+            ("tests/cli/a.rs", "site.wait(what, |_| Instant::now() > later);"),
+            ("tests/src/cluster.rs", "assert!(begun.elapsed() < LIMIT);"),
+            ("tests/docs/scenes/a.sh", "sleep 1"),
+            ("tests/clients/programs/a.py", "time.sleep(1)"),
+            ("web/tests/a.spec.ts", "await page.waitForTimeout(100);"),
+        ];
+        for (path, line) in refused {
+            assert_eq!(found(path, line), 1, "{line}");
+        }
+    }
+
+    #[test]
+    fn a_pause_is_allowed_where_it_shows_that_nothing_happens_or_belongs_to_a_benchmark() {
+        let allowed = [
+            ("tests/cli/a.rs", "// nothing happens: no second page arrives\nsleep(PAUSE);"),
+            ("tests/cli/a.rs", r#"Command::new("sleep").arg("infinity"); shell("sleep infinity");"#),
+            ("tests/docs/run.sh", r#"eventually() { until "$@"; do sleep 0.1; done; }"#),
+            ("tests/src/eventually.rs", "sleep(PAUSE);"),
+            ("tests/src/bin/vigil-bench/load.rs", "sleep(PAUSE);"),
+            ("tests/README.md", "Do not sleep."),
+        ];
+        for (path, text) in allowed {
+            assert_eq!(found(path, text), 0, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_test_does_not_reach_around_its_view() {
+        let line = concat!("let root = env!", "(\"CARGO_MANIFEST_DIR\");");
+        assert_eq!(found("index/query/tests/it/a.rs", line), 1);
+        assert_eq!(found("index/query/tests/it/a.rs", r#"let version = env!("CARGO_PKG_VERSION");"#), 0);
+    }
+}
