@@ -1,6 +1,6 @@
 // From a search to a chart, a dashboard and a rule; and arranging, importing and sharing dashboards.
 import type { Locator, Page } from '@playwright/test';
-import { expect, expectAccessible, screenshot, sendSeries, settled, test, type VigilNode } from './harness';
+import { expect, expectAccessible, refreshUntil, screenshot, sendSeries, test, type VigilNode } from './harness';
 import { click, expectNumber, panel, panels } from './harness/dashboards';
 
 const minutesAgo = (minutes: number, now = Date.now()) => new Date(now - minutes * 60_000).toJSON();
@@ -124,7 +124,6 @@ test('panels are dragged and resized by pointer and keyboard, and get thresholds
   await openDashboard(page, 'arranged', [TRAFFIC, TOTAL, SLOWEST]);
   await click(page, 'Edit');
   await expect(handle('Drag Total')).toBeVisible();
-  await settled(page);
   await dragBy(handle('Drag Total'), -400, 40);
   await expect(titles).toHaveText(['Total', 'Traffic', 'Slowest']);
   await dragBy(handle('Resize Traffic'), 340, 160);
@@ -227,10 +226,11 @@ test('a wall display needs no session, refreshes, and ends when its token is rev
   expect(deletion.status()).toBe(403);
 
   const afterRefresh = (shown: Locator) =>
-    expect(async () => {
-      await page.clock.fastForward(30_000);
-      await expect(shown).toBeVisible({ timeout: 2000 });
-    }).toPass({ timeout: 60_000 });
+    refreshUntil(
+      page,
+      () => page.clock.fastForward(30_000),
+      (expectSoon) => expectSoon(shown).toBeVisible(),
+    );
   await node.ingest([{ message: 'visitor' }]);
   await afterRefresh(panel(page, 'Total').getByText('1', { exact: true }));
   await node.api('DELETE', `/v1/tokens/${token}`);

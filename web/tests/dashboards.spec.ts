@@ -1,5 +1,5 @@
 // Dashboards against two nodes: the built-in ones, variables, the editor, replication and invalid documents.
-import { expect, expectAccessible, screenshot, settled, test, type VigilNode } from './harness';
+import { expect, expectAccessible, refreshUntil, screenshot, test, type VigilNode } from './harness';
 import { click, expectNumber, panel, panels } from './harness/dashboards';
 
 const HOSTILE = '<img src=x onerror=alert(1)> " OR * | \\';
@@ -25,7 +25,7 @@ test.beforeAll(async ({ sharedNodes }) => {
   [a, b] = await sharedNodes.cluster(2);
   await a.ingest([...EVENTS, { host: HOSTILE, level: 'info', message: HOSTILE }]);
   // A dashboard that is loaded earlier rightly says that site-b is missing.
-  await a.waitForSync(b);
+  await sharedNodes.settle();
 });
 
 test('built-in dashboards, variables and charts by keyboard', async ({ page }) => {
@@ -80,7 +80,6 @@ test('built-in dashboards, variables and charts by keyboard', async ({ page }) =
   ]) {
     await page.goto(`${a.url}/dashboards/builtin:${id}`);
     await expect(panel(page, title).getByRole('slider')).toBeVisible();
-    await settled(page);
     await expect(page.getByRole('main').getByRole('alert')).toHaveCount(0);
     await expect(page.getByText('Nothing to draw')).toHaveCount(0);
     await screenshot(page, `dashboard-${id}`);
@@ -88,7 +87,7 @@ test('built-in dashboards, variables and charts by keyboard', async ({ page }) =
   await expect(panel(page, 'Last start of each node')).toContainText('site-b');
 });
 
-test('a dashboard is created, replicated, changed concurrently and deleted', async ({ page }) => {
+test('a dashboard is created, replicated, changed concurrently and deleted', async ({ page, sharedNodes }) => {
   const dialog = page.getByRole('dialog');
   await page.goto(`${a.url}/dashboards`);
   await click(page, 'New dashboard');
@@ -134,6 +133,7 @@ test('a dashboard is created, replicated, changed concurrently and deleted', asy
   await expect(page).toHaveURL(/dashboards\/checkout-/);
   const path = `/v1${new URL(page.url()).pathname}`;
 
+  await sharedNodes.settle();
   await page.goto(`${b.url}/dashboards`);
   await expect(page.getByRole('link', { name: 'Checkout' })).toBeVisible();
   await screenshot(page, 'dashboards');
@@ -171,20 +171,25 @@ test('an invalid document is explained and can be repaired', async ({ page }) =>
   await expectNumber(page, 'All', EVENTS.length + 1);
 });
 
-test('a copy is incomplete while a site is stopped, and edits on both sites are reconciled', async ({ page }) => {
+test('a copy is incomplete while a site is stopped, and edits on both sites are reconciled', async ({
+  page,
+  sharedNodes,
+}) => {
   await page.goto(`${a.url}/dashboards/builtin:errors`);
   await click(page, 'Make a copy');
   await click(page, 'Save');
   await expect(page).toHaveURL(/dashboards\/errors-copy-/);
   const path = `/v1${new URL(page.url()).pathname}`;
   const { dashboard, base } = await a.api<{ dashboard: object; base: string[] }>('GET', path);
-  await expect(() => b.api('GET', path)).toPass();
+  await sharedNodes.settle();
+  expect(await b.api('GET', path)).toMatchObject({ dashboard });
 
   await b.stop();
-  await expect(async () => {
-    await click(page, 'Refresh');
-    await expect(page.getByTestId('completeness')).toContainText('site-b missing', { timeout: 1000 });
-  }).toPass();
+  await refreshUntil(
+    page,
+    () => click(page, 'Refresh'),
+    (expectSoon) => expectSoon(page.getByTestId('completeness')).toContainText('site-b missing'),
+  );
   await expect(panel(page, 'Errors by host')).toContainText('Incomplete');
 
   await a.api('PUT', path, { dashboard: { ...dashboard, title: 'Version A' }, base });

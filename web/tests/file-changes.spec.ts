@@ -29,7 +29,7 @@ test('a node without a file is led to a running check, and opens a port for stat
   expect(node.log).not.toContain('at the next start');
 
   const status = async () => (await fetch(`http://${listen}/v1/status`).catch(() => undefined))?.status;
-  expect(await status()).toBe(404);
+  await expect.poll(status).toBe(404);
   writeFileSync(node.configPath, allowing);
   await expect.poll(status).toBeUndefined();
 });

@@ -83,7 +83,7 @@ test('a site is invited as restricted, is granted a class and a user, and become
   await screenshot(page, 'fleet-invite');
   await click(dialog, 'Create');
   const command = await dialog.getByText('vigil join').innerText();
-  await b.api('POST', '/v1/join', { target: command.split(' ').at(-1) });
+  await b.joinBy(command.split(' ').at(-1)!);
   await page.keyboard.press('Escape');
   await expect(row(page, 'Fleet', 'site-b')).toContainText(/Restricted\s*\d+\.\d+/);
 

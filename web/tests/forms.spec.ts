@@ -46,8 +46,8 @@ test('a receiver takes its secret in the form, and is tested', async ({ page }) 
 test('a receiver does not travel through a sign-in in the URL', async ({ page }) => {
   await page.goto(`${node.url}/oncall/receivers?new=1`);
   await click(page, 'Add ntfy');
-  await page.context().clearCookies();
   await field(page, 'Topic').fill('tulip2031');
+  await node.signOut(page);
   await expect(page).toHaveURL(/login.*receivers/);
   expect(page.url()).not.toContain('tulip2031');
 });

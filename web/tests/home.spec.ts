@@ -1,5 +1,5 @@
 // The home page: what it shows to whom, and that it reports good news only when it knows.
-import { expect, expectAccessible, screenshot, settled, test } from './harness';
+import { expect, expectAccessible, screenshot, test } from './harness';
 import { startWebsite } from './harness/website';
 
 const ALL_WELL = 'Nothing needs your attention';
@@ -44,13 +44,13 @@ test('a reader is refused nothing, and learns that a site is missing', async ({ 
   const refused: string[] = [];
   page.on('response', (response) => response.status() === 403 && refused.push(response.url()));
   await a.signIn(page, await a.createUser('rita', 'reader'));
+  await nodes.settle();
   await page.goto(a.url);
   await expect(page.getByText(ALL_WELL)).toBeVisible();
 
   await b.stop();
   await expect(page.getByText('Events and incidents of site-b may be missing')).toBeVisible();
   await expect(page.getByText(ALL_WELL)).toBeHidden();
-  await settled(page);
   expect(refused).toEqual([]);
 
   await a.signIn(page);

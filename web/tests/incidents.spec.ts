@@ -39,6 +39,7 @@ const addRules = (node: VigilNode) =>
 test('an incident appears live, shows its deliveries, and is handled on another site', async ({ page, nodes }) => {
   const [a, b] = await nodes.cluster(2, { config: CONFIG, admin: true });
   await addRules(a);
+  await nodes.settle();
   await b.signIn(page);
   await page.goto(`${b.url}/incidents`);
   await expect(page.getByText('No unresolved incidents')).toBeVisible();

@@ -1,5 +1,6 @@
 // From words to a metric, from its chart to an alert, and back into the form, without PromQL or YAML.
 import { expect, expectAccessible, screenshot, sendSeries, test } from './harness';
+import { waitForSpans } from './harness/spans';
 
 const ROUTES = `alerts:
   receivers:
@@ -93,6 +94,8 @@ test('the chart of a trace search becomes an alert on its latency', async ({ pag
   });
   const resource = { attributes: [{ key: 'service.name', value: { stringValue: 'shop' } }] };
   await node.api('POST', '/v1/traces', { resourceSpans: [{ resource, scopeSpans: [{ spans }] }] });
+  await waitForSpans(node, spans[0].traceId, 1);
+  await nodes.settle();
   await page.goto(`${node.url}/traces?service=shop&min=1ms`);
   await page.getByRole('link', { name: 'Create alert' }).click();
   await expect(page.getByText('left out: duration >= 1ms')).toBeVisible();

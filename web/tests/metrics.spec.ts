@@ -4,6 +4,7 @@ import {
   expect,
   expectAccessible,
   freePort,
+  refreshUntil,
   screenshot,
   sendSeries,
   test,
@@ -159,11 +160,8 @@ test('an erasure says how many series it takes', async ({ page }) => {
   await expect(page.getByRole('dialog')).toContainText('This erases 2 series of metrics');
 });
 
-const refreshUntil = (page: Page, check: () => Promise<void>) =>
-  expect(async () => {
-    await page.getByRole('button', { name: 'Run', exact: true }).click();
-    await check();
-  }).toPass({ timeout: 120_000 });
+const runUntil = (page: Page, check: Parameters<typeof refreshUntil>[2]) =>
+  refreshUntil(page, () => page.getByRole('button', { name: 'Run', exact: true }).click(), check);
 
 test('a target that is down is listed first, with its error', async ({ page, nodes }) => {
   const closedPort = await freePort();
@@ -180,7 +178,7 @@ test('a target that is down is listed first, with its error', async ({ page, nod
   await page.getByRole('link', { name: `:${closedPort}/` }).click();
   // A chart ends at a whole step, which can lie before the first scrape.
   const isDown = new RegExp(`^\\s*up\\{instance="127.0.0.1:${closedPort}".* 0\\s*$`);
-  await refreshUntil(page, () => expect(legend(page)).toContainText([isDown], { timeout: 1000 }));
+  await runUntil(page, (expectSoon) => expectSoon(legend(page)).toContainText([isDown]));
 });
 
 test('a chart says which site is missing', async ({ page, nodes }) => {
@@ -190,11 +188,12 @@ test('a chart says which site is missing', async ({ page, nodes }) => {
   await page.goto(`${a.url}/dashboards/builtin:hosts`);
   await expect(page.getByText('No host has metrics in this time range')).toBeVisible();
   await sendSeries(b, [...REQUESTS, ...host('db-1', 0.5)]);
+  await nodes.settle();
   await page.goto(`${a.url}/explore?q=shop_requests_total`);
-  await refreshUntil(page, () => expect(legend(page)).toHaveCount(3, { timeout: 1000 }));
+  await runUntil(page, (expectSoon) => expectSoon(legend(page)).toHaveCount(3));
 
   await b.stop();
-  await refreshUntil(page, () => expect(page.getByText(/^Missing data: site-b/)).toBeVisible({ timeout: 1000 }));
+  await runUntil(page, (expectSoon) => expectSoon(page.getByText(/^Missing data: site-b/)).toBeVisible());
   await expect(legend(page)).toHaveCount(3);
   await screenshot(page, 'metrics-missing');
   // A backtest ends at a whole minute, which could lie before the outage.

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
 import { PACKS } from '../src/lib/packs/catalog';
-import { expect, screenshot, sendSeries, settled, test, type VigilNode } from './harness';
+import { expect, refreshUntil, screenshot, sendSeries, test, type VigilNode } from './harness';
 import { panels } from './harness/dashboards';
 import { BINARY } from './harness/node';
 import { sendSpans } from './harness/spans';
@@ -82,12 +82,13 @@ test('packs are offered for what arrives, fire only on trouble, and fill their d
   const request = { service: 'cart', name: 'GET /cart', duration: 40, extra: { kind: 2 } };
   const spans = Array.from({ length: 30 }, (_, index) => ({ ...request, id: index + 1, offset: index * 10_000 }));
   await sendSpans(node, 'a'.repeat(32), Date.now() - 300_000, spans);
-  await expect(async () => {
-    await page.reload();
-    await settled(page);
-    expect(await offers.allInnerTexts()).toEqual(PACKS.map(({ title }) => title));
-  }).toPass({ timeout: 60_000 });
+  await refreshUntil(
+    page,
+    () => page.reload(),
+    (expectSoon) => expectSoon(offers).toHaveText(PACKS.map(({ title }) => title)),
+  );
   await screenshot(page, 'start-packs');
+  await nodes.settle();
   expect(await firingRules(node)).toEqual([]);
 
   append(node, troubledLogs());
@@ -98,7 +99,6 @@ test('packs are offered for what arrives, fire only on trouble, and fill their d
   for (const name of ['nginx', 'ssh', 'postgresql', 'kubernetes', 'services']) {
     await page.goto(`${node.url}/dashboards/builtin:${name}`);
     await expect(panels(page).first()).toBeVisible();
-    await settled(page);
     await expect(panels(page).getByRole('alert')).toHaveText([]);
     await expect(panels(page).filter({ hasText: /No (data|events|series|matching)/ })).toHaveText([]);
     await screenshot(page, `pack-${name}`);

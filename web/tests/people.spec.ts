@@ -1,7 +1,7 @@
 // Signing in by every method, the profile, and the administration of accounts, groups and tokens.
 import type { Page } from '@playwright/test';
 import { createHmac } from 'node:crypto';
-import { ADMIN, expect, expectAccessible, freePort, screenshot, test, type User } from './harness';
+import { ADMIN, expect, expectAccessible, freePort, screenshot, test, waitWheneverBusy, type User } from './harness';
 import { LDAP_GROUP, LDAP_USER, startLdap, startOidc } from './providers';
 
 const HOSTILE = '<img src=x onerror=alert(1)>';
@@ -228,7 +228,7 @@ test('an administrator manages groups, accounts and tokens', async ({ page, node
   await expectAccessible(page);
   await screenshot(page, 'people-accounts');
 
-  const guest = await browser.newPage();
+  const guest = await waitWheneverBusy(await browser.newPage());
   await guest.goto(link);
   await submit(guest, { Password: ADMIN.password, 'Repeat password': ADMIN.password });
   await expect(guest).toHaveURL(`${node.url}/search`);

@@ -73,9 +73,9 @@ test('a policy made in the editor pages a user, who acknowledges without signing
   await page.goto(node.url + (await phone.getByRole('link', { name: 'Open in Vigil' }).getAttribute('href')));
   await expect(page.getByRole('list', { name: 'Timeline' })).toContainText('to step 2 of night: pages rosalind');
   await screenshot(page, 'escalation-timeline');
-  const records = JSON.stringify(await node.api('GET', '/v1/query?class=findings&q=*'));
-  expect(records).toContain('incident.escalate');
-  expect(records).not.toMatch(/rosalind|pager-4711/);
+  const records = async () => JSON.stringify(await node.api('GET', '/v1/query?class=findings&q=*'));
+  await expect.poll(records).toContain('incident.escalate');
+  expect(await records()).not.toMatch(/rosalind|pager-4711/);
 
   await node.api('POST', '/v1/users/rosalind/disable');
   await expect.poll(async () => (await phone.request.get(link())).status()).toBe(403);

@@ -74,7 +74,9 @@ test('the editor marks errors and keeps concurrent versions', async ({ page, nod
   await page.getByRole('button', { name: 'Save only' }).click();
   await page.getByRole('button', { name: 'Activate the latest version' }).click();
   await expect(page.getByText('Older version', { exact: true })).toBeHidden();
-  expect(await node.api('GET', '/v1/rules/a')).toMatchObject({ latest: 1, text: rule('a', 'mine OR theirs') });
+  await expect
+    .poll(() => node.api('GET', '/v1/rules/a'))
+    .toMatchObject({ latest: 1, text: rule('a', 'mine OR theirs') });
 
   await page.getByRole('button', { name: 'Delete' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();

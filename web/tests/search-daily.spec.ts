@@ -1,7 +1,7 @@
 // The daily jobs on the search page: choosing times, finding searches again, and reading events.
 import type { Locator, Page } from '@playwright/test';
 import { readFile } from 'node:fs/promises';
-import { expect, expectAccessible, screenshot, settled, test, type VigilNode } from './harness';
+import { expect, expectAccessible, screenshot, test, type VigilNode } from './harness';
 import { button, count, editor, list, openSearch, panel, param } from './harness/search';
 
 const DAY = { from: '2025-06-10T00:00:00Z', to: '2025-06-11T00:00:00Z' };
@@ -88,7 +88,6 @@ test.describe('for a new user', () => {
     await picker.click();
     await button(page, 'All time').click();
     await expect(picker).toContainText('All time');
-    await settled(page);
     await page.getByRole('slider').press('Home');
     await expect(page.getByRole('slider')).toHaveAttribute('aria-valuetext', /^23:40:00 – 23:40:01: 300 events/);
   });
@@ -243,7 +242,7 @@ test('surrounding lines are the neighbours in the stream, also among equal times
   await page.keyboard.press('c');
   await expect(lines).toHaveText(around(25, 3));
   await expect(lines.nth(25)).toBeInViewport();
-  expect((await box(panel(page))).width).toBe(1440);
+  await expect.poll(async () => (await box(panel(page))).width).toBe(1440);
   await expectAccessible(page);
   await screenshot(page, 'search-surrounding');
 

@@ -1,7 +1,16 @@
 // The search page against real nodes.
 import type { Page } from '@playwright/test';
 import { readFile } from 'node:fs/promises';
-import { expect, expectAccessible, screenshot, settled, test, type VigilNode } from './harness';
+import {
+  expect,
+  expectAccessible,
+  ignoreBusy,
+  refreshUntil,
+  screenshot,
+  settled,
+  test,
+  type VigilNode,
+} from './harness';
 import { button, count, editor, list, openSearch, panel, param } from './harness/search';
 
 const HOSTILE = '<img src=x onerror=alert(1)><script>alert(2)</script>';
@@ -69,10 +78,11 @@ test('completes a query, marks its errors, and keeps its history', async ({ page
 
 test('filters by field, pages, zooms, shares and downloads', async ({ page, context }) => {
   await search(page, { q: 'request' });
-  await expect(async () => {
-    await list(page).locator('button[tabindex="0"]').press('End');
-    await expect(list(page)).toContainText('request 0 finished', { timeout: 500 });
-  }).toPass();
+  await refreshUntil(
+    page,
+    () => list(page).locator('button[tabindex="0"]').press('End'),
+    (expectSoon) => expectSoon(list(page)).toContainText('request 0 finished'),
+  );
   expect(await list(page).getByRole('row').count()).toBeLessThan(80);
 
   await button(page, 'Exclude level info').click();
@@ -126,7 +136,6 @@ test('shows an event exactly, as text, with its proof and its surroundings', asy
 
   for (const name of ['order', HOSTILE, ...Object.keys(AWKWARD)]) await button(page, `Filter for this ${name}`).click();
   await expect.poll(() => param(page, 'q')).toContain('tiny');
-  await settled(page);
   await expect(count(page)).toHaveText('1 event');
 
   await page.keyboard.press('c');
@@ -168,6 +177,7 @@ test('cancels a running query', async ({ page }) => {
   await search(page);
   // The request is held back, since a real query over 500 events is too fast to cancel.
   await page.route('**/v1/query', () => {});
+  await ignoreBusy(page);
   await editor(page).fill('slow');
   await button(page, 'Run').click();
   await Promise.all([page.waitForEvent('requestfailed'), button(page, 'Cancel').click()]);
@@ -190,11 +200,14 @@ test('follows new events, pauses, resumes after a restart, and names a missing s
 
   await a.stop();
   await expect(page.getByText(/Disconnected since/)).toBeVisible();
+  // The event arrives while the page is still cut off, so the page must resume where it stopped.
+  await page.route('**/v1/tail*', (route) => route.abort());
   await a.restart();
   await a.ingest([{ message: 'fourth' }]);
+  await page.unrouteAll();
   await expect(list(page).locator('.text')).toHaveText(['fourth', 'third', 'second', 'first']);
 
-  await a.waitForSync(b);
+  await nodes.settle();
   await b.stop();
   await expect(page.getByTestId('completeness')).toContainText(/Complete to [\d:]{8} UTC\s+site-b missing since/);
   await button(page, 'Why?').click();

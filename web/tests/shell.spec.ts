@@ -1,6 +1,6 @@
 // What all pages share: keyboard, preferences, session, connection and error pages.
-import type { Page } from '@playwright/test';
-import { ADMIN, expect, expectAccessible, screenshot, settled, test, type VigilNode } from './harness';
+import type { Page, Route } from '@playwright/test';
+import { ADMIN, expect, expectAccessible, ignoreBusy, screenshot, test, type VigilNode } from './harness';
 
 let node: VigilNode;
 test.beforeAll(async ({ sharedNodes }) => {
@@ -10,7 +10,6 @@ test.beforeAll(async ({ sharedNodes }) => {
 async function open(page: Page, path: string) {
   await node.signIn(page);
   await page.goto(node.url + path);
-  await settled(page);
 }
 
 test('skip link, go-to keys and command palette work by keyboard', async ({ page }) => {
@@ -47,7 +46,6 @@ test('the palette finds things by name, and says when a list cannot be read', as
   const find = async (words: string) => {
     await page.getByRole('button', { name: 'Jump to' }).click();
     await page.keyboard.type(words);
-    await settled(page);
   };
 
   await find('backup');
@@ -175,8 +173,7 @@ test('a session warns before it ends, and an unsent query survives signing in ag
 
   const query = page.getByRole('search').locator('textarea');
   await query.fill('not sent yet');
-  const csrf = (await page.context().cookies()).find(({ name }) => name === 'vigil-csrf')?.value ?? '';
-  await page.request.post(`${node.url}/v1/auth/logout`, { headers: { 'X-Vigil-CSRF': csrf } });
+  await node.signOut(page);
   await page.getByLabel('User name').fill(ADMIN.name);
   await page.getByLabel('Password', { exact: true }).fill(ADMIN.password);
   await page.keyboard.press('Enter');
@@ -192,8 +189,7 @@ test('a session warns before it ends, and an unsent query survives signing in ag
 test('an unreachable node is reported until it is back', async ({ page, nodes }) => {
   const fresh = await nodes.start();
   await page.goto(`${fresh.url}/sites`);
-  await settled(page);
-  await fresh.stop('SIGKILL');
+  await fresh.kill();
   await expect(page.getByText('site-a has been unreachable since')).toBeVisible();
   await screenshot(page, 'unreachable');
   await fresh.restart();
@@ -229,11 +225,35 @@ test('a list that is updated live is fetched once, after the stream has opened',
   page.on('response', (response) => response.url().endsWith('/v1/live') && seen.push('live'));
   page.on('request', (sent) => sent.url().endsWith('/v1/rules') && seen.push('rules'));
   // With time standing still, the page does not give up on the stream, however slow the machine is.
-  await page.clock.pauseAt(Date.now() + 1000);
+  // The clock refuses a time that has passed when the call arrives.
+  await page.clock.pauseAt(Date.now() + 600_000);
   await node.signIn(page);
   await page.goto(`${node.url}/rules`);
   await expect(page.getByText('No rules yet')).toBeVisible();
   expect(seen).toEqual(['live', 'rules']);
+});
+
+test('a page is busy from the click on its link until its data is shown, but not during a live update', async ({
+  page,
+}) => {
+  const held: Route[] = [];
+  const isBusy = () => page.evaluate(() => document.documentElement.hasAttribute('data-busy'));
+  await open(page, '/people/groups');
+  await ignoreBusy(page);
+  await page.route('**/v1/users', (route) => void held.push(route));
+  await page.getByRole('link', { name: 'Accounts', exact: true }).first().click();
+  expect(await isBusy()).toBe(true);
+  await expect.poll(() => held.length).toBeGreaterThan(0);
+  expect(await isBusy()).toBe(true);
+  await expect(async () => {
+    await Promise.all(held.splice(0).map((route) => route.continue()));
+    expect(await isBusy()).toBe(false);
+  }).toPass();
+  await expect(page.getByRole('row', { name: ADMIN.name })).toBeVisible();
+
+  await node.api('POST', '/v1/users', { name: 'newcomer', role: 'reader' });
+  await expect.poll(() => held.length).toBeGreaterThan(0);
+  expect(await isBusy()).toBe(false);
 });
 
 test('a file that an upgrade has removed leads to a reload', async ({ page, browserErrors }) => {

@@ -36,12 +36,12 @@ test('sites join by invitation and by approval, go offline and are removed', asy
   await expectAccessible(page);
   await screenshot(page, 'sites-invitation');
   const command = await dialog.getByText('vigil join').innerText();
-  await b.api('POST', '/v1/join', { target: command.split(' ').at(-1) });
+  await b.joinBy(command.split(' ').at(-1)!);
   await page.keyboard.press('Escape');
   await expect(row(page, 'site-b')).toContainText('In sync');
 
   const { listen: target } = await a.api<{ listen: string }>('GET', '/v1/cluster');
-  const askToJoin = (node: VigilNode) => node.api<{ state: string; words: string }>('POST', '/v1/join', { target });
+  const askToJoin = (node: VigilNode) => node.api<{ words: string }>('POST', '/v1/join', { target });
   const { words } = await askToJoin(c);
   await expect(page.getByRole('list', { name: 'Verification words' }).getByRole('listitem')).toHaveText(
     words.split(' '),
@@ -49,7 +49,7 @@ test('sites join by invitation and by approval, go offline and are removed', asy
   await click(page, 'Same words, approve');
   await click(dialog, 'Approve');
   await expect(page.getByText('Approved site-c')).toBeVisible();
-  expect((await askToJoin(c)).state).toBe('joined');
+  await c.joinBy(target);
   await expect(page.getByText('All 3 nodes are in sync')).toBeVisible();
 
   await c.stop();
@@ -193,12 +193,13 @@ test('the page shows who holds whose events, and a holder that is away', async (
 
   await a.api('PUT', '/v1/placement/logs', { copies: 2 });
   const holders = page.getByRole('table', { name: 'Holders of logs' });
-  await expect(holders.getByRole('listitem')).toHaveCount(6, { timeout: 30_000 });
+  await expect(holders.getByRole('listitem')).toHaveCount(6);
   await expect(holders).toContainText('only 1 of 2 sites can keep them');
 
   await a.api('PUT', '/v1/placement/logs', { copies: 2, across: 'node' });
+  await nodes.settle();
   await c.stop();
-  await expect(holders.getByText('site-c, offline')).toHaveCount(2, { timeout: 30_000 });
+  await expect(holders.getByText('site-c, offline')).toHaveCount(2);
   await expect(holders).not.toContainText('Too few copies');
   await expectAccessible(page);
   await screenshot(page, 'sites-placement');

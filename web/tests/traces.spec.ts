@@ -1,6 +1,6 @@
 // Traces against real nodes: search, the waterfall, the service map, links from elsewhere, and what is missing.
 import type { Page } from '@playwright/test';
-import { expect, expectAccessible, screenshot, test, type VigilNode } from './harness';
+import { expect, expectAccessible, refreshUntil, screenshot, test, type VigilNode } from './harness';
 import { attributes, sendSpans, spanId, unixNanos, waitForSpans, type Span } from './harness/spans';
 
 const FAILED = 'fa11ed00'.repeat(4);
@@ -276,9 +276,10 @@ test('the pages say what is missing: any spans, a trace, a parent or a site', as
   await expect(spans(page, 'charge')).toContainText('parent missing');
 
   await other.stop();
-  await expect(async () => {
-    await Promise.all([page.waitForResponse(/v1\/traces\//), button(page, 'Refresh').click()]);
-    await expect(page.getByText('Spans from site-b may be missing')).toBeVisible({ timeout: 5000 });
-  }).toPass({ timeout: 120_000 });
+  await refreshUntil(
+    page,
+    () => button(page, 'Refresh').click(),
+    (expectSoon) => expectSoon(page.getByText('Spans from site-b may be missing')).toBeVisible(),
+  );
   await screenshot(page, 'trace-incomplete');
 });

@@ -33,7 +33,7 @@ test('a workflow made in the editor asks a question in its incident', async ({ p
   await page.goto(`${node.url}/workflows/runs`);
   await node.ingest([{ host: '<b>web-1', message: 'disk full' }]);
   const question = page.getByRole('group', { name: 'Clean up <b>web-1?' });
-  await expect(question).toBeVisible({ timeout: 60_000 });
+  await expect(question).toBeVisible();
   await expectAccessible(page);
   await screenshot(page, 'workflow-runs');
   await page.getByRole('link', { name: 'Clean up' }).click();
@@ -43,9 +43,8 @@ test('a workflow made in the editor asks a question in its incident', async ({ p
 
   await page.getByRole('link', { name: 'Disk full' }).click();
   await expect(page.getByText('Clean up: ask waiting')).toBeVisible();
-  // The explanation above moves the button when it arrives.
   await expect(page.getByRole('list', { name: 'Summary' })).toBeVisible();
   await question.getByRole('button', { name: 'Yes' }).click();
-  await expect(page.getByText('Clean up: ended: succeeded')).toBeVisible({ timeout: 60_000 });
+  await expect(page.getByText('Clean up: ended: succeeded')).toBeVisible();
   await screenshot(page, 'workflow-incident');
 });

@@ -4,8 +4,9 @@
   import '$lib/styles/base.css';
   import '$lib/styles/controls.css';
   import { afterNavigate, goto } from '$app/navigation';
-  import { page } from '$app/state';
+  import { navigating, page } from '$app/state';
   import { live } from '$lib/api/live.svelte';
+  import { busyUntil, busyWhile, endStartup } from '$lib/busy.svelte';
   import { remember } from '$lib/memory.svelte';
   import { isManualPage, isPublicPage, signInHref } from '$lib/nav';
   import { adoptPreferences, applyPreferences } from '$lib/preferences.svelte';
@@ -18,7 +19,7 @@
   import TopBar from '$lib/shell/TopBar.svelte';
   import { ErrorMessage, Page } from '$lib/ui';
   import Feedback from '$lib/ui/Feedback.svelte';
-  import { untrack } from 'svelte';
+  import { onMount, untrack } from 'svelte';
 
   let { children } = $props();
 
@@ -47,6 +48,15 @@
 
   afterNavigate(() => remember(page.url));
 
+  onMount(endStartup);
+  busyWhile(() => navigating.to !== null);
+
+  // The router lets the browser paint before it begins to follow a link.
+  function noticeLink({ target }: MouseEvent) {
+    if (!(target instanceof Element && target.closest('a'))) return;
+    void busyUntil(new Promise((painted) => requestAnimationFrame(() => setTimeout(painted))));
+  }
+
   function skip(event: MouseEvent) {
     // Following the link would put a fragment into the URL, which holds the page's state.
     event.preventDefault();
@@ -54,7 +64,7 @@
   }
 </script>
 
-<svelte:window onstorage={adoptPreferences} />
+<svelte:window onstorage={adoptPreferences} onclick={noticeLink} />
 
 <div class="app">
   {#if bare}

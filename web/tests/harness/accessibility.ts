@@ -46,6 +46,7 @@ import type Axe from 'axe-core';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { settled } from './busy';
 
 /** Exists only in a page that has evaluated `AXE_SOURCE`. */
 declare const axe: typeof Axe;
@@ -53,13 +54,6 @@ declare const axe: typeof Axe;
 const AXE_SOURCE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const TAGS = ['wcag2a', 'wcag2aa', 'wcag2aaa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'];
 const NARROW = { width: 320, height: 640 };
-
-/** Waits until the page has a heading and nothing is loading. */
-export async function settled(page: Page): Promise<void> {
-  await expect(page.locator('h1')).toBeAttached();
-  await expect(page.locator('[aria-busy=true]')).toHaveCount(0);
-  await page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
-}
 
 /** Runs the axe rules with these tags or ids. */
 async function violations(page: Page, tagsOrIds: string[]): Promise<string[]> {

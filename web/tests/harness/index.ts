@@ -1,8 +1,10 @@
 // Fixtures for browser tests. Every test fails on a script error, a CSP violation or a request to another origin.
 import { test as base, expect } from '@playwright/test';
+import { waitWheneverBusy } from './busy';
 import { Nodes } from './node';
 
-export { expectAccessible, screenshot, settled } from './accessibility';
+export { expectAccessible, screenshot } from './accessibility';
+export { ignoreBusy, refreshUntil, settled, waitWheneverBusy } from './busy';
 export { sendSeries, type Series } from './metrics';
 export { ADMIN, freePort, VigilNode, type User } from './node';
 export { expect };
@@ -29,6 +31,9 @@ export const test = base.extend<Fixtures, { sharedNodes: Nodes }>({
     await context.addInitScript((timeZone) => {
       if (timeZone && origin !== 'null') localStorage['vigil.preferences'] ??= JSON.stringify({ timeZone });
     }, chosenZone);
+    // The fixture `page` comes from here too.
+    const newPage = context.newPage.bind(context);
+    context.newPage = async () => waitWheneverBusy(await newPage());
     await use(context);
   },
   nodes: ({}, use) => provideNodes(use),

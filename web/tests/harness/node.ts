@@ -7,6 +7,8 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { JoinStatus } from '../../src/lib/api/types';
+import { settle, type Participant } from './barrier';
 
 export const BINARY = resolve(process.env.VIGIL_BIN ?? join(import.meta.dirname, '../../../target/debug/vigil'));
 
@@ -55,9 +57,13 @@ async function isFree(port: number): Promise<boolean> {
   return true;
 }
 
-export class VigilNode {
+export class VigilNode implements Participant {
   readonly directory = mkdtempSync(join(tmpdir(), 'vigil-web-'));
   readonly configPath = join(this.directory, 'vigil.yaml');
+  readonly barrierSocket = join(this.directory, 'barrier');
+  isRunning = false;
+  identity: Participant['identity'];
+  joinedCluster?: string;
   /** What the node wrote to stderr. */
   log = '';
   /** The bearer token of `api`. If there is none and one is needed, `api` signs in as `ADMIN`. */
@@ -69,7 +75,10 @@ export class VigilNode {
   #args: string[] = [];
   #process?: ChildProcess;
 
-  constructor(readonly name: string) {}
+  constructor(
+    readonly name: string,
+    private readonly group: Nodes,
+  ) {}
 
   get url(): string {
     return `http://${this.#http}`;
@@ -87,9 +96,9 @@ export class VigilNode {
     return this;
   }
 
-  /** Starts the node again with the same data and ports. */
+  /** Starts the node again with the same data and ports, and waits until the nodes have settled. */
   async restart(): Promise<void> {
-    await this.stop();
+    await this.#end('SIGTERM');
     const { PATH, VIGIL_UI_DIR } = process.env;
     const env = { PATH, HOME: this.directory, VIGIL_UI_DIR: VIGIL_UI_DIR && resolve(VIGIL_UI_DIR) };
     const options = {
@@ -98,23 +107,38 @@ export class VigilNode {
       name: this.name,
       http: this.#http,
       listen: this.#listen,
+      'test-barrier': this.barrierSocket,
     };
     const args = ['up', '--json', ...Object.entries(options).map(([name, value]) => `--${name}=${value}`)];
     const child = (this.#process = spawn(BINARY, [...args, ...this.#args], { cwd: this.directory, env }));
     child.stderr.on('data', (chunk) => (this.log += chunk));
+    child.once('exit', () => (this.isRunning = false));
     const line = await new Promise<string>((started, failed) => {
       createInterface(child.stdout).once('line', started);
       child.once('error', failed).once('close', () => failed(new Error(`${this.name} did not start:\n${this.log}`)));
     });
     ({ http: this.#http, listen: this.#listen, setup_code: this.setupCode } = JSON.parse(line));
+    this.isRunning = true;
+    await this.group.settle();
   }
 
-  async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
+  /** Stops the node gracefully, and waits until the others have settled without it. */
+  async stop(): Promise<void> {
+    await this.#end('SIGTERM');
+    await this.group.settle();
+  }
+
+  /** Does not wait for the others, which notice only after a timeout. */
+  async kill(): Promise<void> {
+    await this.#end('SIGKILL');
+  }
+
+  async #end(signal: NodeJS.Signals): Promise<void> {
     if (this.#process?.kill(signal)) await once(this.#process, 'exit');
   }
 
   async remove(): Promise<void> {
-    await this.stop('SIGKILL');
+    await this.kill();
     rmSync(this.directory, { recursive: true, force: true });
   }
 
@@ -153,18 +177,33 @@ export class VigilNode {
     await expect(await page.request.post(`${this.url}/v1/auth/login`, { data: { ...user, cookie: true } })).toBeOK();
   }
 
-  /** Joins the cluster of `member` and waits until the two are in sync. */
-  async join(member: VigilNode): Promise<void> {
-    const { ticket } = await member.api<{ ticket: string }>('POST', '/v1/invites', {});
-    await this.api('POST', '/v1/join', { target: ticket });
-    await this.waitForSync(member);
+  /** Ends the session of the page's browser behind the page's back. */
+  async signOut(page: Page): Promise<void> {
+    const csrf = (await page.context().cookies()).find(({ name }) => name === 'vigil-csrf')?.value ?? '';
+    await expect(await page.request.post(`${this.url}/v1/auth/logout`, { headers: { 'X-Vigil-CSRF': csrf } })).toBeOK();
   }
 
-  async waitForSync(peer: VigilNode): Promise<void> {
-    await expect(async () => {
-      const { peers } = await this.api<{ peers: { name: string; state: string }[] }>('GET', '/v1/peers');
-      expect(peers.find(({ name }) => name === peer.name)?.state).toBe('in step');
-    }).toPass({ timeout: 60_000, intervals: [100, 250] });
+  /** Joins the cluster of `member`, and waits until the nodes have settled. */
+  async join(member: VigilNode): Promise<void> {
+    await this.joinBy((await member.api<{ ticket: string }>('POST', '/v1/invites', {})).ticket);
+  }
+
+  /** Like `join`, with a ticket or with the address of a member that has approved this node. */
+  async joinBy(target: string): Promise<void> {
+    await expect.poll(() => this.#tryJoining(target), { timeout: 120_000 }).toBe('joined');
+    await this.group.settle();
+  }
+
+  async #tryJoining(target: string): Promise<string> {
+    try {
+      const { state, cluster } = await this.api<JoinStatus>('POST', '/v1/join', { target });
+      this.joinedCluster = cluster;
+      return state;
+    } catch (error) {
+      // On a busy machine, the inviter may not answer in time.
+      if (String(error).includes('"unreachable"')) return String(error);
+      throw error;
+    }
   }
 }
 
@@ -173,7 +212,7 @@ export class Nodes {
   #all: VigilNode[] = [];
 
   start(options: NodeOptions = {}): Promise<VigilNode> {
-    const node = new VigilNode(options.name ?? `site-${String.fromCharCode(97 + this.#all.length)}`);
+    const node = new VigilNode(options.name ?? `site-${String.fromCharCode(97 + this.#all.length)}`, this);
     this.#all.push(node);
     return node.start(options);
   }
@@ -185,13 +224,15 @@ export class Nodes {
     await Promise.all(others.map((node) => node.join(first)));
     if (admin) {
       await first.createAdmin();
-      await first.api('POST', '/v1/sync');
-      for (const node of others) {
-        node.token = first.token;
-        await expect(() => node.api('GET', '/v1/me')).toPass({ timeout: 60_000, intervals: [100, 250] });
-      }
+      await this.settle();
+      for (const node of others) node.token = first.token;
     }
     return [first, ...others];
+  }
+
+  /** Waits until the nodes have settled. Call it between a write to one node and a read from another. */
+  settle(): Promise<void> {
+    return settle(this.#all);
   }
 
   async remove(): Promise<void> {

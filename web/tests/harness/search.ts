@@ -1,6 +1,6 @@
 // The parts of the search page.
 import { expect, type Page } from '@playwright/test';
-import { settled } from './accessibility';
+import { settled } from './busy';
 
 export const editor = (page: Page) => page.getByRole('textbox', { name: 'Query' });
 export const count = (page: Page) => page.getByTestId('count');

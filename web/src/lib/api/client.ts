@@ -1,5 +1,6 @@
 // Requests to the node's HTTP API: path prefix, CSRF header, JSON and errors.
 import { goto } from '$app/navigation';
+import { busyUntil } from '$lib/busy.svelte';
 import { href, isPublicPage, signInHref, type Params } from '$lib/nav';
 import { errorFromResponse, isAbort, unreachable } from './error';
 
@@ -56,9 +57,10 @@ async function json<T>(method: string, path: string, body?: unknown, options?: O
   return text ? JSON.parse(text) : (undefined as T);
 }
 
+/** Whether a `get` makes the page busy is up to its `resource`, which knows a poll from a first load. */
 export const api = {
   get: <T>(path: string, options?: Options) => json<T>('GET', path, undefined, options),
-  delete: <T>(path: string, options?: Options) => json<T>('DELETE', path, undefined, options),
-  post: <T>(path: string, body?: unknown, options?: Options) => json<T>('POST', path, body, options),
-  put: <T>(path: string, body?: unknown, options?: Options) => json<T>('PUT', path, body, options),
+  delete: <T>(path: string, options?: Options) => busyUntil(json<T>('DELETE', path, undefined, options)),
+  post: <T>(path: string, body?: unknown, options?: Options) => busyUntil(json<T>('POST', path, body, options)),
+  put: <T>(path: string, body?: unknown, options?: Options) => busyUntil(json<T>('PUT', path, body, options)),
 };

@@ -1,4 +1,5 @@
 // Reactive state for data that a page loads (`resource`) and for changes that it sends (`action`).
+import { busyUntil, busyWhile } from '$lib/busy.svelte';
 import { untrack } from 'svelte';
 import { isAbort, toApiError, type ApiError } from './error';
 import { live, type Topic } from './live.svelte';
@@ -62,6 +63,7 @@ export function resource<T>(
     void run();
     return () => running?.abort();
   });
+  busyWhile(() => outdated);
   $effect(() => live.subscribe(options.live ?? [], refresh));
   $effect(() => live.onReconnect(() => error?.code === 'node_unreachable' && refresh()));
   $effect(() => {
@@ -84,7 +86,7 @@ export function resource<T>(
     get outdated() {
       return outdated;
     },
-    reload: () => untrack(run),
+    reload: () => busyUntil(untrack(run)),
   };
 }
 

@@ -4,6 +4,7 @@
   import { MediaQuery } from 'svelte/reactivity';
   import { page } from '$app/state';
   import { resource } from '$lib/api/resource.svelte';
+  import { busyWhile } from '$lib/busy.svelte';
   import { keepOnSignIn, paramsOf, setParams, type Params } from '$lib/nav';
   import { preferences } from '$lib/preferences.svelte';
   import type EventList from '$lib/search/EventList.svelte';
@@ -57,6 +58,7 @@
     const succeeded = results.search;
     if (succeeded) untrack(() => addToHistory(succeeded));
   });
+  busyWhile(() => results.running || results.loadingPage);
   onDestroy(() => results.cancel());
 
   // A hidden tab costs the node nothing, and catches up when it is shown again.

@@ -1,1 +1,0 @@
-import{Bi as e,Fi as t,Gi as n,Hi as r,Li as i,Si as a,Wi as o,aa as s,fi as c,hi as l,wi as u,xi as d}from"./CXUh0evh.js";var f=u(`<div class="stack panel svelte-1d2xuhy"><h1> </h1> <!></div>`);function p(u,p){var m=f();c(`1d2xuhy`,n=>{t(()=>{e.title=`${p.title??``} · Vigil`})});var h=r(m),g=o(h,!0),_=n(h,2);l(_,()=>p.children),s(m),i(()=>d(g,p.title)),a(u,m)}export{p as t};

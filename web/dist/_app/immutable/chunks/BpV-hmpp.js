@@ -1,1 +1,0 @@
-import{Bn as e,Ci as t,Di as n,Li as r,Si as i,Ui as a,ea as o,fn as s,ia as c,ta as l,xi as u,yi as d}from"./CXUh0evh.js";function f(f,p){l(p,!0);var m=t(),h=a(m),g=t=>{s(t,{tone:`warn`,children:(t,a)=>{c();var o=n();r(e=>u(o,e),[()=>e(p.status.settings_problem)]),i(t,o)},$$slots:{default:!0}})};d(h,e=>{p.status.settings_problem&&e(g)}),i(f,m),o()}export{f as t};

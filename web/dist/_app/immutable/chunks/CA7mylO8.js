@@ -1,1 +1,0 @@
-import{Li as e,Mi as t,Si as n,Ti as r,Wi as i,Zi as a,ni as o}from"./CXUh0evh.js";var s=r(`<svg aria-hidden="true" class="svelte-18e0fb1"><rect height="6" rx="3"></rect></svg>`);function c(r,c){let l=a(()=>c.max>0?Math.min(100,100*c.value/c.max):0);var u=s(),d=i(u);e(()=>o(d,`width`,`${t(l)??``}%`)),n(r,u)}export{c as t};

@@ -1,1 +1,0 @@
-export{Vr as load_css,Br as start}from"../chunks/CXUh0evh.js";

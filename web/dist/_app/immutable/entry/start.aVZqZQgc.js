@@ -1,0 +1,1 @@
+export{Gr as load_css,Wr as start}from"../chunks/Bp0PAvBL.js";

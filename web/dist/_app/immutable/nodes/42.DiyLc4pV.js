@@ -1,1 +1,0 @@
-import"../chunks/CXUh0evh.js";import{t as e}from"../chunks/COD_CE_e.js";function t(t){e(t,{kind:`service`})}export{t as component};

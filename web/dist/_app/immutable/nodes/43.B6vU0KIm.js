@@ -1,1 +1,0 @@
-import{Ci as e,Mi as t,Si as n,Ui as r,Zi as i,ea as a,ir as o,ta as s,vi as c}from"../chunks/CXUh0evh.js";import{t as l}from"../chunks/KSSjfSS8.js";function u(u,d){s(d,!0);let f=i(()=>o.url.searchParams.get(`name`)??o.params.name??``);var p=e(),m=r(p);c(m,()=>t(f),e=>{l(e,{kind:`service`,get name(){return t(f)}})}),n(u,p),a()}export{u as component};
