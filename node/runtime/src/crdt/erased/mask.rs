@@ -88,7 +88,9 @@ impl ErasureMask {
 
     /// Returns whether all local events of a request with this number of events are or were hidden.
     pub(crate) fn hides(&self, request: &RequestId, events: u64) -> bool {
-        self.requests.lock().get(request).is_some_and(|known| *known >= events)
+        // A request that names no events is never noted, because there is nothing to hide.
+        let hidden = self.requests.lock().get(request).copied().unwrap_or(0);
+        hidden >= events
     }
 }
 
@@ -125,6 +127,14 @@ mod tests {
         let first = Timestamp(seq as i64);
         let last = Timestamp(seq as i64 + 9);
         BodyEvents { block: block(seq), class: Class::Logs, offsets: offsets.to_vec(), first, last }
+    }
+
+    #[test]
+    fn nobody_waits_for_a_request_without_events_to_be_hidden() {
+        let erasure_mask = ErasureMask::default();
+        let request = RequestId([7; 16]);
+        assert!(erasure_mask.hides(&request, 0));
+        assert!(!erasure_mask.hides(&request, 1));
     }
 
     #[test]

@@ -172,9 +172,7 @@ impl Privacy {
         }
         let records = written?;
         tracing::debug!(%request, events, records, watches_late = late.is_some(), "wrote an erasure request");
-        if events > 0 {
-            self.until_hidden(&request, events).await?;
-        }
+        self.until_hidden(&request, events).await?;
         let late_until = late.map(|late| late.ends().to_string());
         Ok(ErasureStarted { request: Some(request.to_string()), records, late_until, ..ErasureStarted::default() })
     }
