@@ -27,6 +27,15 @@ fn state(site: &Site, request: &str) -> Value {
     status(site, request)["state"].clone()
 }
 
+/// A search is closed some time after its request is done, by erasing its filter from the log.
+#[track_caller]
+fn wait_search_closed(site: &Site) {
+    site.wait("the filter is erased too", |site| {
+        let audit = site.client().get("/v1/query", &[("q", "erasure.encrypted_filter:*"), ("class", "audit")]);
+        audit.expect("reachable").json()["rows"] == json!([])
+    });
+}
+
 /// The request must come to name something that it has not reached, stay under way, and cause a warning.
 #[track_caller]
 fn assert_held_up_by(site: &Site, request: &str, obstacle: &str) {
@@ -68,10 +77,7 @@ fn an_erasure_on_a_small_node_reaches_what_only_its_peer_holds() {
     let list = hq.client().get("/v1/privacy/erasures", &[]).expect("reachable").json();
     assert_eq!((&list["erasures"][0]["events"], &list["erasures"][0]["by"]), (&json!(100), &json!("small")), "{list}");
     assert_eq!(list["erasures"].as_array().map(Vec::len), Some(1), "{list}");
-    hq.wait("the filter is erased too", |site| {
-        let audit = site.client().get("/v1/query", &[("q", "erasure.encrypted_filter:*"), ("class", "audit")]);
-        audit.expect("reachable").json()["rows"] == json!([])
-    });
+    wait_search_closed(hq);
 }
 
 #[test]
@@ -133,6 +139,7 @@ fn late_events_are_erased_on_a_member_that_joins_after_the_search() {
     let mut cluster = Cluster::with_settings(&[("hq", blind), ("shop", blind)]);
     let answer = erase(&cluster.sites[0], &json!({ "where": filter(), "reason": "request 17" }));
     cluster.sites[0].wait_equal("done", |site| state(site, request_of(&answer)));
+    wait_search_closed(&cluster.sites[0]);
     cluster.sites[1].stop();
 
     cluster.join_with_settings("new", "");
@@ -150,6 +157,7 @@ fn a_receipt_says_when_newer_members_have_no_filter_for_late_events() {
     let answer = erase(&cluster.sites[0], &json!({ "where": filter(), "reason": "request 17" }));
     let request = request_of(&answer);
     cluster.sites[0].wait_equal("done", |site| state(site, request));
+    wait_search_closed(&cluster.sites[0]);
     cluster.join_restricted("new-shop", "{}");
     cluster.join_with_settings("branch", "");
     let branch = &cluster.sites[3];
