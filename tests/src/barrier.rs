@@ -11,6 +11,7 @@ use std::io::{self, BufRead, BufReader, ErrorKind, Write};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 use serde_json::json;
@@ -20,6 +21,7 @@ use crate::eventually::{TIME_LIMIT, eventually};
 use crate::proxy::LinkState;
 
 const PASSED: &str = "passed";
+const NOTEWORTHY_WAIT: Duration = Duration::from_secs(1);
 
 thread_local! {
     /// Every node that this test has started, also the stopped ones.
@@ -117,7 +119,7 @@ fn pass_together() -> io::Result<usize> {
         let running: Vec<&str> = members.filter(|_| !is_partitioned).map(|member| member.node.as_str()).collect();
         writeln!(connection.stream.get_mut(), "{}", json!({ "running": running, "stopped": stopped }))?;
     }
-    connections.iter_mut().try_for_each(Connection::await_passing)?;
+    connections.iter_mut().try_for_each(Connection::read_until_passed)?;
     Ok(connections.len())
 }
 
@@ -190,12 +192,18 @@ impl Connection {
         Ok(Some(Connection { stream, identity }))
     }
 
-    fn await_passing(&mut self) -> io::Result<()> {
+    #[expect(clippy::print_stderr, reason = "it explains a slow or failed test")]
+    fn read_until_passed(&mut self) -> io::Result<()> {
+        let node = &self.identity.node;
         let mut last_said = String::new();
         while last_said != PASSED {
-            let node = &self.identity.node;
+            let begun = Instant::now();
             let explain = |error| io::Error::other(format!("that {node} said \"{last_said}\", and then: {error}"));
-            last_said = read_line(&mut self.stream).map_err(explain)?;
+            let line = read_line(&mut self.stream).map_err(explain)?;
+            if begun.elapsed() >= NOTEWORTHY_WAIT {
+                eprintln!("the barrier of {node} waited {:.1?}, because {last_said}", begun.elapsed());
+            }
+            last_said = line;
         }
         Ok(())
     }

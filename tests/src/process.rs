@@ -1,5 +1,6 @@
 //! Starts and stops node processes for tests.
 
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::Arc;
@@ -100,6 +101,8 @@ pub struct Exit {
 pub struct NodeProcess {
     child: Child,
     log: PathBuf,
+    /// Keeps the output readable for a failure, when the test's directory may be gone already.
+    open_log: File,
     /// Makes the barrier wait for it.
     process: Arc<Process>,
     /// Has the socket of its barrier, where tests that look through their own files do not meet it.
@@ -143,8 +146,8 @@ impl NodeProcess {
         let listen = options.listen.as_deref().unwrap_or("127.0.0.1:0");
         let name = options.name.as_deref().unwrap_or("test");
         let log = dir.with_extension("out");
-        let out =
-            std::fs::File::options().create(true).append(true).open(&log).expect("a log beside the data directory");
+        let out = File::options().create(true).append(true).open(&log).expect("a log beside the data directory");
+        let open_log = File::open(&log).expect("it was just created");
         let err = out.try_clone().expect("a file can be shared");
         let program = options.program.clone().unwrap_or_else(vigil_bin);
         let mut command = match options.open_files {
@@ -173,7 +176,7 @@ impl NodeProcess {
         let process = Arc::new(Process { pid: child.id(), contact });
         barrier::add_process(&process);
         let dir = dir.to_owned();
-        NodeProcess { child, log, process, _socket_place: socket_place, dir, url, start_took: Duration::ZERO }
+        NodeProcess { child, log, open_log, process, _socket_place: socket_place, dir, url, start_took: Duration::ZERO }
     }
 
     /// Whether it can ingest and query.
@@ -284,7 +287,7 @@ impl Drop for NodeProcess {
     #[expect(clippy::print_stderr, reason = "it belongs to the test's failure")]
     fn drop(&mut self) {
         if std::thread::panicking() {
-            let printed = self.printed();
+            let printed = std::io::read_to_string(&self.open_log).unwrap_or_default();
             let lines: Vec<&str> = printed.lines().collect();
             let last_lines = lines[lines.len().saturating_sub(LINES_SHOWN)..].join("\n");
             eprintln!("---- the end of {}\n{last_lines}", self.log.display());
