@@ -32,5 +32,8 @@ pub(crate) fn text_files() -> Result<Vec<TextFile>, Error> {
 pub(crate) fn paths() -> Result<Vec<String>, Error> {
     let listed =
         cargo::output(Command::new("git").args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]))?;
-    Ok(listed.split('\0').filter(|path| !path.is_empty()).map(str::to_owned).collect())
+    let mut paths: Vec<String> = listed.split('\0').filter(|path| !path.is_empty()).map(str::to_owned).collect();
+    // Git lists new files first, so the order would change with a commit.
+    paths.sort();
+    Ok(paths)
 }

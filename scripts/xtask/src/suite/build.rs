@@ -49,6 +49,7 @@ impl Built {
         // This adds the examples, and the libraries without tests.
         messages += &compile(&[&["test", "--quiet", "--no-run"], &ALL_TESTS[..]].concat())?;
         let warnings = diagnostics(&messages);
+        progress.end_stage();
 
         Ok(Built { programs, tests: nextest::binaries(&ALL_TESTS)?, warnings })
     }

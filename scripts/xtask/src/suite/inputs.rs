@@ -68,7 +68,7 @@ const SCRIPTS: [Script; 10] = [
         test: "models",
         processes: Processes::Real,
         programs: Programs::NodeWithoutManual,
-        paths: &["ingest/scoring", "docs/guides/models.md"],
+        paths: &["ingest/scoring", "Cargo.toml", "docs/guides/models.md"],
     },
     Script { test: "packages", processes: Processes::Real, programs: Programs::Node, paths: &[EVERYTHING] },
     Script {

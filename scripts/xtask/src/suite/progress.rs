@@ -8,8 +8,9 @@ use std::time::{Duration, Instant};
 use crate::out::print_line;
 
 const REPORT_EVERY: Duration = Duration::from_secs(30);
-/// Once this share of a stage is done, its pace so far is a better guide than the expected times.
-const SHARE_THAT_SHOWS_THE_PACE: f64 = 0.1;
+/// Once this share of a stage is done, its pace so far is a better guide than the expected times. Before, the long jobs
+/// that are still running make it seem too slow.
+const SHARE_THAT_SHOWS_THE_PACE: f64 = 0.4;
 
 /// The stage that the suite is in.
 pub(super) struct Progress {
@@ -50,6 +51,10 @@ impl Progress {
 
     pub(super) fn begin(&self, stage: Stage) {
         *self.stage() = stage;
+    }
+
+    pub(super) fn end_stage(&self) {
+        self.stage().pending.clear();
     }
 
     /// Counts a job as finished. Unknown names are ignored.
@@ -124,10 +129,10 @@ mod tests {
     fn the_estimate_begins_with_the_expected_times_and_then_follows_the_pace() {
         let mut stage = Stage::new("tests run", 2.0, (0..40).map(|job| (job.to_string(), 60.0)).collect());
         assert_eq!(stage.describe(minutes(1)), "0 of 40 tests run, about 19 min left");
-        for job in (0..10).chain([0, 99]) {
+        for job in (0..20).chain([0, 99]) {
             stage.finish(&job.to_string());
         }
-        assert_eq!(stage.describe(minutes(10)), "10 of 40 tests run, about 30 min left");
+        assert_eq!(stage.describe(minutes(30)), "20 of 40 tests run, about 30 min left");
     }
 
     #[test]

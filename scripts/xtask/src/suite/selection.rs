@@ -58,8 +58,8 @@ pub(super) fn run(
     history.record_durations(&first.cases)?;
 
     // Only the first attempt counts here, so the next run repeats an unsteady test.
-    let is_unchanged = selection.is_unchanged()?;
-    let coverage = if first.is_complete && is_unchanged { Coverage::Complete } else { Coverage::Partial };
+    let changed = selection.first_changed()?;
+    let coverage = if first.is_complete && changed.is_none() { Coverage::Complete } else { Coverage::Partial };
     for (group, fingerprint) in &selection.due {
         history.record(group, fingerprint, &first.cases, coverage)?;
     }
@@ -69,8 +69,8 @@ pub(super) fn run(
     if !first.is_complete {
         verdict.failures.push("nextest has not run all tests; see its output above".to_owned());
     }
-    if !is_unchanged {
-        verdict.failures.push("programs or inputs were changed while they were tested; run the tests again".to_owned());
+    if let Some(group) = changed {
+        verdict.failures.push(format!("the inputs of {} changed during the run; run the tests again", group.name()));
     }
     verdict.summary = [slowest(&first.cases), notes, reasons_for_skipping(&first.cases), verdict.summary].concat();
     Ok(verdict)
@@ -95,15 +95,15 @@ impl<'a> Selection<'a> {
         Ok(selection)
     }
 
-    /// Whether the due groups still have their fingerprints. Another build can replace the programs during a run.
-    fn is_unchanged(&self) -> Result<bool, Error> {
+    /// Returns a due group that no longer has its fingerprint. Another build can replace the programs during a run.
+    fn first_changed(&self) -> Result<Option<&Group>, Error> {
         let mut fingerprints = Fingerprints::new(tracked::paths()?)?;
         for (group, before) in &self.due {
             if fingerprints.of(group)? != *before {
-                return Ok(false);
+                return Ok(Some(group));
             }
         }
-        Ok(true)
+        Ok(None)
     }
 
     /// Says which tests do not run.
