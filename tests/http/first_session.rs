@@ -1,6 +1,6 @@
 //! Tests that ingested events are found at once and after a restart, by word, phrase, field and count.
 
-use vigil_tests::NodeProcess;
+use vigil_tests::{NodeProcess, unsettled};
 
 const EVENTS: &str = r#"{"time":"2026-03-01T10:00:00Z","host":"web-1","level":"error","message":"Connection refused by upstream 10.0.0.7"}
 {"time":"2026-03-01T10:00:01Z","host":"web-2","level":"info","message":"request served","http":{"status":200,"path":"/a/b"}}
@@ -23,6 +23,7 @@ fn acknowledged_events_are_found_at_once_and_after_a_restart() {
 
     let exit = node.stop();
     assert_eq!(exit.code, Some(0), "{}", exit.printed);
+    let _unsettled = unsettled("the first answer after a restart must be right");
     let node = NodeProcess::start(&dir);
     check_queries(&node.client());
 }

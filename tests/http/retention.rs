@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use vigil_tests::{Client, NodeOptions, NodeProcess, data_size, dir_size, eventually, throughout};
+use vigil_tests::{Client, NodeOptions, NodeProcess, data_size, dir_size, eventually, throughout, unsettled};
 
 use crate::archive::command;
 
@@ -80,6 +80,7 @@ fn expired_events_free_their_disk_space_and_do_not_return() {
     assert!(logs["retired"].as_u64() >= Some(60_000), "{logs}");
 
     node.kill();
+    let _unsettled = unsettled("the first answer after a crash must be right");
     let node = start(&dir, "");
     assert_eq!(node.client().count("*"), 1_000, "nothing is back after a crash, and without the rule");
     assert_complete(&node.client());

@@ -196,7 +196,11 @@ impl Connection {
     fn read_until_passed(&mut self) -> io::Result<()> {
         let node = &self.identity.node;
         let mut last_said = String::new();
+        let first_look = Instant::now();
         while last_said != PASSED {
+            if first_look.elapsed() >= TIME_LIMIT {
+                return Err(io::Error::other(format!("that {node} still said \"{last_said}\"")));
+            }
             let begun = Instant::now();
             let explain = |error| io::Error::other(format!("that {node} said \"{last_said}\", and then: {error}"));
             let line = read_line(&mut self.stream).map_err(explain)?;

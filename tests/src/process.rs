@@ -150,6 +150,7 @@ impl NodeProcess {
         let open_log = File::open(&log).expect("it was just created");
         let err = out.try_clone().expect("a file can be shared");
         let program = options.program.clone().unwrap_or_else(vigil_bin);
+        let has_barrier = program == vigil_bin();
         let mut command = match options.open_files {
             Some(open_files) => limited_command(&program, open_files),
             None => cleaned(Command::new(program)),
@@ -157,12 +158,12 @@ impl NodeProcess {
         let url = format!("http://{address}");
         let socket_place = tempfile::tempdir().expect("a place for tests");
         command.arg("up");
-        let contact = if options.program.is_some() {
-            Contact::Http(url.clone())
-        } else {
+        let contact = if has_barrier {
             let socket = socket_place.path().join("barrier");
             command.arg("--test-barrier").arg(&socket);
             Contact::Barrier(socket)
+        } else {
+            Contact::Http(url.clone())
         };
         let child = command
             .args(["--data-dir".as_ref(), dir.as_os_str()])

@@ -97,7 +97,8 @@ impl Barrier {
         }
 
         let asked_at = clock::now();
-        while let Some(reason) = self.member_ahead(asked_at) {
+        // A running member that falls silent on a busy machine must not count as caught up.
+        while let Some(reason) = self.unexpected_member(&expectation).or_else(|| self.member_ahead(asked_at)) {
             // Otherwise the node would ask its peers only once a second.
             send_to_core(&self.admin.core, CoreMessage::Gossip(Box::new(Event::SyncNow))).await;
             test.keep_waiting(reason).await?;
@@ -110,12 +111,15 @@ impl Barrier {
         test.send(PASSED.to_owned()).await
     }
 
-    /// Says which member this node sees differently than the test does.
+    /// Refreshes the state of the peers, and says which member this node sees differently than the test does.
     fn unexpected_member(&self, expectation: &Expectation) -> Option<String> {
         if self.is_shut_out() {
             return None;
         }
-        self.refresh_peers();
+        let snapshots = self.rows.snapshots.clone();
+        if self.admin.inspect(move |machine| snapshots.refresh(machine)).is_none() {
+            return Some("its core thread is busy".to_owned());
+        }
         let control = self.rows.members.snapshot();
         let is_known = |id: &&String| control.members().keys().any(|node| node.to_string() == **id);
         if let Some(id) = expectation.running.iter().find(|id| !is_known(id)) {
@@ -141,7 +145,6 @@ impl Barrier {
         if self.is_shut_out() {
             return None;
         }
-        self.refresh_peers();
         let snapshot = self.rows.snapshots.snapshot();
         let now = clock::now();
         let has_caught_up = |node: &NodeId| {
@@ -166,11 +169,6 @@ impl Barrier {
     fn other_members(&self) -> Vec<NodeId> {
         let me = self.rows.members.me();
         self.rows.members.snapshot().active_members().copied().filter(|node| *node != me).collect()
-    }
-
-    fn refresh_peers(&self) {
-        let snapshots = self.rows.snapshots.clone();
-        self.admin.inspect(move |machine| snapshots.refresh(machine));
     }
 }
 
