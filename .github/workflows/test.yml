@@ -48,11 +48,18 @@ jobs:
           init-shell: none
       - name: Check that micromamba is found, because the deployment tests are skipped without it
         run: micromamba --version
-      - uses: actions/cache@v4
+      - uses: actions/cache/restore@v4
+        id: releases
         with:
           path: ~/.cache/vigil/releases
           key: releases-trixie-${{ hashFiles('scripts/releases') }}
       - run: scripts/releases
+      # At once, because a failed job would save nothing at its end.
+      - uses: actions/cache/save@v4
+        if: steps.releases.outputs.cache-hit != 'true'
+        with:
+          path: ~/.cache/vigil/releases
+          key: ${{ steps.releases.outputs.cache-primary-key }}
       # In a container, github.workspace still names the path on the host.
       - run: CARGO_TARGET_DIR="$PWD/target" scripts/test --strict
 

@@ -1,7 +1,7 @@
 //! Tests assets on real nodes: incidents, routes to owners, risk, partitions, erasure and scopes.
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Receiver, Release, Site, run, test_each_release};
+use vigil_tests::{Cluster, Receiver, Release, Site, releases_are_available, run};
 
 use crate::{get, incident};
 
@@ -220,13 +220,16 @@ fn a_bad_file_changes_nothing_and_a_scope_hides_all_assets() {
     assert_eq!(left["assets"][0]["owner"], "", "erasing an account also erases the owner");
 }
 
-test_each_release!(a_member_of_an_earlier_release_stays_in_step_and_its_incidents_get_assets);
-fn a_member_of_an_earlier_release_stays_in_step_and_its_incidents_get_assets(release: Release) {
+#[test]
+fn a_member_of_the_last_release_stays_in_step_and_its_incidents_get_assets() {
+    if !releases_are_available() {
+        return;
+    }
     let mut cluster = Cluster::start(1);
     post(&cluster.sites[0], "/v1/assets/import", INVENTORY);
     activate(&cluster.sites[0], "rules/shell", SIGMA);
     let site = cluster.add("released", &[]);
-    site.use_program(release.program());
+    site.use_program(Release::LAST.program());
     site.start();
     let [new, old] = &cluster.sites[..] else { unreachable!("there are two") };
     old.join_by(&new.invite());

@@ -1,9 +1,9 @@
 //! The programs and stores of earlier releases, for the tests of upgrades and mixed clusters.
 //!
 //! `VIGIL_RELEASES` names a folder with `vigil-COMMIT` and `store-COMMIT.tar.zst`. `scripts/releases` builds the programs.
-//! A test that lacks one of these files is skipped.
+//! Without that folder the tests are skipped, and so are those of stores if it has none.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 const FOLDER: &str = "VIGIL_RELEASES";
 
@@ -49,14 +49,21 @@ pub fn releases_are_available() -> bool {
     are_available
 }
 
-/// Returns the packed store of a release. If there is none, it prints that the test is skipped.
+/// Returns the packed store of a release. If no release has one here, it prints that the test is skipped.
 #[expect(clippy::print_stderr, reason = "a skipped test must say so")]
 pub fn released_store(commit: &str) -> Option<PathBuf> {
-    let store = folder().map(|folder| folder.join(format!("store-{commit}.tar.zst"))).filter(|path| path.is_file());
-    if store.is_none() {
+    let Some(folder) = folder().filter(|folder| has_stores(folder)) else {
         eprintln!("skipped: {FOLDER} names no folder with the stores of earlier releases");
-    }
-    store
+        return None;
+    };
+    let store = folder.join(format!("store-{commit}.tar.zst"));
+    assert!(store.is_file(), "{} is missing", store.display());
+    Some(store)
+}
+
+fn has_stores(folder: &Path) -> bool {
+    let mut entries = std::fs::read_dir(folder).expect("the folder of the releases is readable");
+    entries.any(|entry| entry.expect("readable").file_name().to_string_lossy().starts_with("store-"))
 }
 
 /// Makes a test for each release from a function that takes a [`Release`].

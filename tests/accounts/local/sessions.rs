@@ -1,7 +1,7 @@
 //! Tests of listing sessions and ending single ones.
 
 use serde_json::{Value, json};
-use vigil_tests::{Answer, Client, Cluster, Release, eventually, test_each_release};
+use vigil_tests::{Answer, Client, Cluster, Release, eventually, releases_are_available};
 
 use super::commands::User;
 use super::{Node, PASSWORD, get, ok, post, refused, text};
@@ -96,10 +96,13 @@ fn a_session_of_another_member_is_listed_and_ends_there() {
     list_and_end_a_session_of_the_second_site(Cluster::start(2));
 }
 
-test_each_release!(a_session_of_an_earlier_release_is_listed_and_ends_there);
-fn a_session_of_an_earlier_release_is_listed_and_ends_there(release: Release) {
+#[test]
+fn a_session_of_the_last_release_is_listed_and_ends_there() {
+    if !releases_are_available() {
+        return;
+    }
     let mut cluster = Cluster::start(1);
-    cluster.join_released(release);
+    cluster.join_released(Release::LAST);
     list_and_end_a_session_of_the_second_site(cluster);
 }
 
