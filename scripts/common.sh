@@ -17,11 +17,6 @@ cache_directory() {
     echo "${XDG_CACHE_HOME:-${HOME:?set HOME or XDG_CACHE_HOME}/.cache}/vigil"
 }
 
-# Prints the directory in which scripts/releases puts the programs of earlier releases.
-releases_directory() {
-    echo "$(cache_directory)/releases"
-}
-
 # One target directory for every script and every checkout: RocksDB's C++ is compiled once.
 use_target_directory() {
     [ -n "${CARGO_TARGET_DIR:-}" ] || CARGO_TARGET_DIR="$(cache_directory)/target"

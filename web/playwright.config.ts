@@ -13,7 +13,8 @@ export default defineConfig({
   testMatch: process.env.VIGIL_MEASURE ? '*.measure.ts' : '*.spec.ts',
   workers: 2,
   forbidOnly: Boolean(process.env.CI),
-  reporter: 'list',
+  // scripts/test-web reads the report, to repeat only the files with failed tests.
+  reporter: [['list'], ['json', { outputFile: 'test-results/report.json' }]],
   // Generous, because tests wait for conditions and machines may be busy.
   timeout: 600_000,
   expect: { timeout: 60_000 },

@@ -3,8 +3,6 @@
 //! Every method calls an HTTP route inside the process, through [`Routes`]. Rights, scopes, audit and limits are
 //! therefore those of HTTP, and this crate only translates messages.
 
-#[cfg(test)]
-mod codegen;
 mod deadline;
 mod health;
 mod ingest;

@@ -1,4 +1,5 @@
-//! Generates the files in `generated` from those in `proto`. This is a test so that a build needs no protobuf compiler.
+//! Generates the files in `src/generated` from those in `proto`. This is a test so that a build needs no protobuf compiler.
+#![cfg(test)]
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -80,7 +81,7 @@ fn the_generated_files_match_the_proto_files() {
 #[test]
 fn every_field_of_a_response_exists_in_the_http_api() {
     let openapi: serde_json::Value = serde_json::from_slice(&fs::read(in_crate("../openapi.json")).unwrap()).unwrap();
-    let descriptors = FileDescriptorSet::decode(&include_bytes!("generated/vigil.v1.binpb")[..]).unwrap();
+    let descriptors = FileDescriptorSet::decode(&include_bytes!("../src/generated/vigil.v1.binpb")[..]).unwrap();
     let mut unknown = Vec::new();
     for message in descriptors.file.iter().flat_map(|file| &file.message_type) {
         let schema = match message.name() {

@@ -22,7 +22,7 @@ Usage: cargo xtask check [STEP…]
 
   fmt        rustfmt would change nothing
   headers    every .rs file begins with a `//!` comment that says what it is or does
-  leftovers  no empty file, and none that a tool leaves behind, such as *.profraw or *.orig
+  leftovers  Git has no empty file, and none that a tool leaves behind, such as *.profraw or *.orig
   scan       no IO, clock, randomness or unordered map in layers 0 to 3; nowhere an unbounded channel,
              an unfinished macro, an ignored test or a path in a home directory; no sleep in the runtime;
              no sleep or deadline in the tests with real processes
@@ -66,7 +66,10 @@ pub(crate) fn source_steps() -> Vec<Step<'static>> {
         Step::new("headers", "every .rs file begins with a `//!` comment", || {
             Ok(headers::findings(&tracked::text_files()?))
         }),
-        Step::new("leftovers", "no files that tools leave behind", || Ok(leftovers::findings(&tracked::paths()?))),
+        Step::new("leftovers", "no files that tools leave behind", || {
+            // A file that nobody has added may belong to an open editor, or receive the output of this run.
+            Ok(leftovers::findings(&tracked::staged_paths()?))
+        }),
         Step::new("scan", "banned words in sources", || {
             let workspace = Workspace::read()?;
             Ok(scan::findings(&tracked::text_files()?, &workspace))

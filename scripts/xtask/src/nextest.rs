@@ -9,8 +9,11 @@ use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 use serde_json::Value;
 
-use crate::cargo;
 use crate::error::Error;
+use crate::{cargo, snapshot};
+
+/// Tells the tests where the programs and stores of earlier releases are.
+pub(crate) const RELEASES: &str = "VIGIL_RELEASES";
 
 /// A compiled test target.
 #[derive(Clone, Debug, PartialEq)]
@@ -70,8 +73,14 @@ impl TestCase {
 /// A command for nextest, which is installed first if it is missing.
 pub(crate) fn command(verb: &str) -> Command {
     let mut command = cargo::with_build_environment(Command::new("scripts/nextest"));
-    command.arg(verb);
+    command.arg(verb).envs(releases_folder().map(|folder| (RELEASES, folder)));
     command
+}
+
+/// Returns the folder with the earlier releases: the one that the user names, or the one that `scripts/releases` fills.
+pub(crate) fn releases_folder() -> Option<PathBuf> {
+    let built = || snapshot::cache().ok().map(|cache| cache.join("releases")).filter(|folder| folder.is_dir());
+    std::env::var_os(RELEASES).map(PathBuf::from).or_else(built)
 }
 
 /// Lists the test programs that cargo builds with these arguments.

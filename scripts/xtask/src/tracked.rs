@@ -30,8 +30,16 @@ pub(crate) fn text_files() -> Result<Vec<TextFile>, Error> {
 
 /// Returns the paths of all such files, also of those that are deleted but not yet committed.
 pub(crate) fn paths() -> Result<Vec<String>, Error> {
-    let listed =
-        cargo::output(Command::new("git").args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]))?;
+    list(&["--cached", "--others", "--exclude-standard"])
+}
+
+/// Returns only the paths that are committed or staged.
+pub(crate) fn staged_paths() -> Result<Vec<String>, Error> {
+    list(&["--cached"])
+}
+
+fn list(selection: &[&str]) -> Result<Vec<String>, Error> {
+    let listed = cargo::output(Command::new("git").args(["ls-files", "-z"]).args(selection))?;
     let mut paths: Vec<String> = listed.split('\0').filter(|path| !path.is_empty()).map(str::to_owned).collect();
     // Git lists new files first, so the order would change with a commit.
     paths.sort();

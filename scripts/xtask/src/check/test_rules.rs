@@ -63,10 +63,8 @@ fn waits_for_time(file: &TextFile) -> Vec<(usize, &'static str)> {
 
 fn has_pause(line: &str) -> bool {
     // These name the program, which tests start when they need a process that stays.
-    let line = ["sleep infinity", "\"sleep\"", "command -v sleep"]
-        .iter()
-        .fold(line.to_owned(), |line, name| line.replace(name, ""));
-    words(&line).any(|word| PAUSES.contains(&word))
+    let names_program = ["infinity", "== \"sleep\"", "command -v sleep"].iter().any(|text| line.contains(text));
+    !names_program && words(line).any(|word| PAUSES.contains(&word))
 }
 
 /// The folder in which a test was compiled has all files, also those that its view lacks.
@@ -96,6 +94,7 @@ mod tests {
             ("tests/cli/a.rs", "std::thread::sleep(PAUSE);"),
             ("tests/cli/a.rs", "use std::thread::sleep as nap;"),
             ("tests/cli/a.rs", r#"shell("sleep 2; kill 1");"#),
+            ("tests/cli/a.rs", r#"Command::new("sleep").arg("2");"#),
             ("tests/cli/a.rs", "site.wait(what, |_| Instant::now() > later);"),
             ("tests/src/cluster.rs", "assert!(begun.elapsed() < LIMIT);"),
             ("tests/docs/scenes/a.sh", "sleep 1"),

@@ -10,6 +10,7 @@ use blake3::{Hash, Hasher};
 
 use super::inputs::{Files, Group, Processes};
 use crate::error::Error;
+use crate::nextest::{RELEASES, releases_folder};
 
 /// Commands that describe the tools and the permissions of this machine.
 const MACHINE: [&str; 11] = [
@@ -25,9 +26,6 @@ const MACHINE: [&str; 11] = [
     "PATH=$PATH:/usr/sbin ip -Version",
     "[ -n \"$ROCKSDB_STATIC\" ] || cksum <\"$ROCKSDB_LIB_DIR/librocksdb.so\"",
 ];
-
-/// The folder with the programs and stores of earlier releases.
-const RELEASES: &str = "VIGIL_RELEASES";
 
 /// Computes the fingerprints of groups. It reads each file once.
 pub(super) struct Fingerprints {
@@ -79,7 +77,7 @@ fn hash_file(path: &Path) -> Result<Hash, Error> {
 
 fn hash_releases() -> Result<Hash, Error> {
     let mut hasher = Hasher::new();
-    if let Some(folder) = std::env::var_os(RELEASES) {
+    if let Some(folder) = releases_folder() {
         let entries = std::fs::read_dir(&folder).map_err(Error::file(&folder))?;
         let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
         paths.sort();

@@ -18,8 +18,8 @@ pub(super) const SCRIPTS_BINARY: &str = "xtask::scripts";
 /// The tests of the manual, which also look up the names that it cites in the Rust sources.
 const MANUAL_BINARY: &str = "vigil-tests::docs";
 
-/// The only tests of a crate that start real processes.
-const PLUGINS_BINARY: &str = "vigil-plugins::supervision";
+/// The tests of crates that start other programs. A test that only repeats itself in a child process does not count.
+const PROCESS_BINARIES: [&str; 2] = ["vigil-api-tonic::codegen", "vigil-plugins::supervision"];
 
 /// The programs that a node or a test of one may start, besides `vigil`.
 const COMPANIONS: [&str; 4] = ["vigil-executor", "vigil-plugin-example", "vigil-sensor", "vigil-verify"];
@@ -63,7 +63,7 @@ const SCRIPTS: [Script; 10] = [
         programs: Programs::NodeWithoutManual,
         paths: &["deploy", "Containerfile", "install.sh", "docs/reference/node-metrics.md"],
     },
-    Script { test: "manual", processes: Processes::None, programs: Programs::Node, paths: &[EVERYTHING] },
+    Script { test: "manual", processes: Processes::Real, programs: Programs::Node, paths: &[EVERYTHING] },
     Script {
         test: "models",
         processes: Processes::Real,
@@ -186,7 +186,8 @@ pub(super) fn groups(workspace: &Workspace, built: &Built) -> Result<Vec<Group>,
             let paths = with_named_paths(&member.folder, &folders, &sources);
             groups.push(group(None, Processes::Real, Programs::NodeWithoutManual, &paths)?);
         } else {
-            let processes = if binary.id == PLUGINS_BINARY { Processes::Real } else { Processes::None };
+            let processes =
+                if PROCESS_BINARIES.contains(&binary.id.as_str()) { Processes::Real } else { Processes::None };
             groups.push(group(None, processes, Programs::None, &crate_paths(member, &tracked, &sources))?);
         }
     }

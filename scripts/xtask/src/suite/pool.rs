@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use super::build::ALL_TESTS;
 use super::history::Durations;
@@ -55,7 +56,9 @@ impl Pool<'_> {
         let slots = cargo::processors() * SLOTS_PER_PROCESSOR;
         self.progress.begin(Stage::new("tests run", slots as f64 / SLOTS_PER_TEST, self.expected_seconds(tests)));
         let filters: Vec<String> = self.groups.iter().map(|group| group.filter()).collect();
-        self.run(tests, &filters, &[format!("--test-threads={slots}")], "junit.xml")
+        let mut command = nextest::command("run");
+        command.arg(format!("--test-threads={slots}"));
+        self.run(command, tests, &filters, "junit.xml")
     }
 
     /// Runs the failed tests with real processes again, one at a time. The first that fails again decides the run, and
@@ -67,11 +70,12 @@ impl Pool<'_> {
         }
         self.progress.begin(Stage::new("failed tests run again", 1.0, self.expected_seconds(&tests)));
         let filters: Vec<String> = tests.iter().map(TestId::filter).collect();
-        let arguments = ["--test-threads=1", "--fail-fast"].map(str::to_owned);
-        Ok(self.run(&tests, &filters, &arguments, "second-attempt.xml")?.cases)
+        let mut command = nextest::command("run");
+        command.args(["--test-threads=1", "--fail-fast"]).env("SUITE_SECOND_ATTEMPT", "1");
+        Ok(self.run(command, &tests, &filters, "second-attempt.xml")?.cases)
     }
 
-    fn run(&self, tests: &[TestId], filters: &[String], arguments: &[String], report: &str) -> Result<Attempt, Error> {
+    fn run(&self, mut command: Command, tests: &[TestId], filters: &[String], report: &str) -> Result<Attempt, Error> {
         let report = self.folder.join(report);
         match fs::remove_file(&report) {
             Err(cause) if cause.kind() != ErrorKind::NotFound => return Err(Error::File { path: report, cause }),
@@ -81,8 +85,9 @@ impl Pool<'_> {
             return Ok(Attempt { cases: Vec::new(), is_complete: true });
         }
 
-        let mut command = nextest::command("run");
-        command.arg("--cargo-quiet").args(ALL_TESTS).arg("--profile=suite").args(arguments);
+        command.arg("--cargo-quiet").args(ALL_TESTS).arg("--profile=suite");
+        // Otherwise the environment could hide a failure, or colour the lines that are counted.
+        command.args(["--retries=0", "--color=never"]);
         command.args(filters.iter().map(|filter| format!("--filterset={filter}")));
         command.arg(format!("--tool-config-file=xtask:{}", self.write_settings(&report)?.display()));
         command.env("SUITE_SIMULATIONS", self.simulations.line());

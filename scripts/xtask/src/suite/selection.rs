@@ -48,7 +48,8 @@ pub(super) fn run(
     let due: Vec<&Group> = selection.due.iter().map(|(group, _)| *group).collect();
     let pool = Pool {
         groups: &due,
-        views: Views::create(history.folder().join("views"), due.iter().copied())?,
+        // The copies of skipped groups follow the snapshot too, so that their files are never older than a shared build.
+        views: Views::create(history.folder().join("views"), &groups)?,
         durations: history.durations(),
         simulations: sim::Plan::for_suite(workspace)?,
         folder: history.folder(),

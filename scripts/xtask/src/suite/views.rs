@@ -31,7 +31,7 @@ pub(super) struct Views {
 
 impl Views {
     /// Replaces the views of the last run in `folder` with those of these groups.
-    pub(super) fn create<'a>(folder: PathBuf, groups: impl Iterator<Item = &'a Group>) -> Result<Views, Error> {
+    pub(super) fn create(folder: PathBuf, groups: &[Group]) -> Result<Views, Error> {
         let checkout = std::env::current_dir().map_err(Error::file("."))?;
         let views = Views { folder, checkout, copies: snapshot::cache()?.join("views") };
         match fs::remove_dir_all(&views.folder) {
