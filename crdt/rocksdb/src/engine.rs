@@ -403,7 +403,12 @@ impl Engine for RocksEngine {
     }
 
     fn reclaim(&self, table: Table, from: &[u8], until: &[u8]) -> Result<(), CommitError> {
-        self.writing(|database| self.reclaimer.reclaim(database, table, from..until, self.max_disk.is_some()))
+        self.writing(|database| {
+            self.reclaimer.reclaim(database, table, from..until, self.max_disk.is_some())?;
+            // Only the next write reports a failed compaction. If that were a real one, it would fail in every pass of
+            // retention, instead of reopening the store first.
+            database.write(WriteBatch::default())
+        })
     }
 
     fn compact(

@@ -7,7 +7,7 @@ use tempfile::TempDir;
 use vigil_crdt::audit::{Damage, Part, Round, Serial};
 use vigil_crdt::engine::{Engine, Op, Table};
 use vigil_crdt::testing::{Author, TestBlock, queried_bytes, records, secret_records};
-use vigil_crdt::{Commit, LogStore, StoreError};
+use vigil_crdt::{Commit, Deletion, LogStore, StoreError};
 use vigil_crdt_rocksdb::{Options, RocksStore, verify_checksums, write_ahead_damage};
 use vigil_model::{BodyRef, Class, ClassSet};
 
@@ -403,6 +403,25 @@ fn a_damaged_file_of_superseded_rows_is_found_and_never_keeps_the_store_from_ope
         assert!(write().is_err());
         assert!(engine.heal().expect("reopening needs no space"));
     }
+}
+
+#[test]
+fn retention_goes_on_after_its_compaction_has_met_damage() {
+    let dir = directory();
+    let log = filled(dir.path(), true)[0].header.header.log;
+    let size = |file: &PathBuf| fs::metadata(file).expect("there").len();
+    let bodies = files(dir.path(), "sst").into_iter().max_by_key(size).expect("the bodies were flushed");
+    let mut bytes = fs::read(&bodies).expect("readable");
+    let middle = bytes.len() / 2;
+    bytes[middle] ^= 0x10;
+    fs::write(&bodies, bytes).expect("writable");
+
+    let store = open(dir.path());
+    let retire = |seqs| store.retire(&log, Class::Logs, &[seqs], Deletion::Planned);
+    retire(0..1).expect("it reads no damaged row");
+    let reclaimed = store.reclaim(&log, Class::Logs, 0..1);
+    retire(1..8).expect("the store is reopened first");
+    assert!(reclaimed.is_err() && store.engine().compaction_damage().is_some());
 }
 
 #[test]
