@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -16,13 +17,6 @@ const PASS_LIFETIME: Duration = Duration::from_secs(7 * 24 * 3_600);
 
 /// The seconds of each test, by binary and name.
 pub(super) type Durations = BTreeMap<String, BTreeMap<String, f64>>;
-
-/// Whether every selected test has run with the inputs that were hashed.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Coverage {
-    Complete,
-    Partial,
-}
 
 pub(super) struct History {
     folder: PathBuf,
@@ -49,24 +43,23 @@ impl History {
         passed_at.is_ok_and(|time| time.elapsed().is_ok_and(|age| age < PASS_LIFETIME))
     }
 
-    /// Records the results of a group. A failure withdraws an earlier pass, even if other tests have not run.
-    pub(super) fn record(
-        &self,
-        group: &Group,
-        fingerprint: &Hash,
-        cases: &[TestCase],
-        coverage: Coverage,
-    ) -> Result<(), Error> {
-        let mut own = cases.iter().filter(|case| group.contains(&case.id));
-        let passed = own.all(|case| !case.failed && case.reasons_for_skipping.is_empty());
+    /// Forgets an earlier pass of a group that is about to run. If the run is interrupted, nobody would record a failure.
+    pub(super) fn forget(&self, fingerprint: &Hash) -> Result<(), Error> {
         let mark = self.mark(fingerprint);
-        if passed && coverage == Coverage::Complete {
-            fs::write(&mark, group.name()).map_err(Error::file(mark))
-        } else if !passed && mark.is_file() {
-            fs::remove_file(&mark).map_err(Error::file(mark))
-        } else {
-            Ok(())
+        match fs::remove_file(&mark) {
+            Err(cause) if cause.kind() != ErrorKind::NotFound => Err(Error::File { path: mark, cause }),
+            _ => Ok(()),
         }
+    }
+
+    /// Remembers a group if all its tests have passed. The cases must be those of a complete run.
+    pub(super) fn record(&self, group: &Group, fingerprint: &Hash, cases: &[TestCase]) -> Result<(), Error> {
+        let mut own = cases.iter().filter(|case| group.contains(&case.id));
+        if own.any(|case| case.failed || !case.reasons_for_skipping.is_empty()) {
+            return Ok(());
+        }
+        let mark = self.mark(fingerprint);
+        fs::write(&mark, group.name()).map_err(Error::file(mark))
     }
 
     fn mark(&self, fingerprint: &Hash) -> PathBuf {
@@ -94,18 +87,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pass_holds_only_for_its_inputs_and_until_they_fail() {
+    fn a_pass_holds_only_for_its_inputs_and_until_they_run_again() {
         let target = tempfile::tempdir().unwrap();
         let history = History::open(target.path()).unwrap();
         let (group, old) = (Group::sample("it", None), blake3::hash(b"old"));
-        history.record(&group, &old, &[TestCase::sample("a")], Coverage::Partial).unwrap();
-        assert!(!history.has_passed(&old));
-        history.record(&group, &old, &[TestCase::sample("a")], Coverage::Complete).unwrap();
+        history.forget(&old).unwrap();
+        history.record(&group, &old, &[TestCase::sample("a")]).unwrap();
         assert!(history.has_passed(&old));
         assert!(!history.has_passed(&blake3::hash(b"new")));
 
+        history.forget(&old).unwrap();
+        assert!(!history.has_passed(&old), "the run is interrupted");
         let cases = [TestCase::sample("a"), TestCase { failed: true, ..TestCase::sample("b") }];
-        history.record(&group, &old, &cases, Coverage::Partial).unwrap();
+        history.record(&group, &old, &cases).unwrap();
         assert!(!history.has_passed(&old));
     }
 
@@ -114,7 +108,7 @@ mod tests {
         let target = tempfile::tempdir().unwrap();
         let history = History::open(target.path()).unwrap();
         let fingerprint = blake3::hash(b"");
-        history.record(&Group::sample("it", None), &fingerprint, &[], Coverage::Complete).unwrap();
+        history.record(&Group::sample("it", None), &fingerprint, &[]).unwrap();
         let long_ago = std::time::SystemTime::now() - PASS_LIFETIME;
         fs::File::open(history.mark(&fingerprint)).unwrap().set_modified(long_ago).unwrap();
         assert!(!history.has_passed(&fingerprint));
@@ -128,7 +122,7 @@ mod tests {
         let cases = [TestCase::sample("a"), skipped];
         let has_passed = ["a", "b"].map(|test| {
             let fingerprint = blake3::hash(test.as_bytes());
-            history.record(&Group::sample("it", Some(test)), &fingerprint, &cases, Coverage::Complete).unwrap();
+            history.record(&Group::sample("it", Some(test)), &fingerprint, &cases).unwrap();
             history.has_passed(&fingerprint)
         });
         assert_eq!(has_passed, [true, false]);

@@ -6,7 +6,7 @@ use blake3::Hash;
 
 use super::build::{ALL_TESTS, Built};
 use super::fingerprints::Fingerprints;
-use super::history::{Coverage, History};
+use super::history::History;
 use super::inputs::{self, Group, Processes};
 use super::pool::Pool;
 use super::progress::Progress;
@@ -55,14 +55,16 @@ pub(super) fn run(
         folder: history.folder(),
         progress,
     };
+    selection.due.iter().try_for_each(|(_, fingerprint)| history.forget(fingerprint))?;
     let first = pool.first_attempt(&tests_of(&due, &all_tests))?;
     history.record_durations(&first.cases)?;
 
     // Only the first attempt counts here, so the next run repeats an unsteady test.
     let changed = selection.first_changed()?;
-    let coverage = if first.is_complete && changed.is_none() { Coverage::Complete } else { Coverage::Partial };
-    for (group, fingerprint) in &selection.due {
-        history.record(group, fingerprint, &first.cases, coverage)?;
+    if first.is_complete && changed.is_none() {
+        for (group, fingerprint) in &selection.due {
+            history.record(group, fingerprint, &first.cases)?;
+        }
     }
 
     let second = if first.is_complete { pool.second_attempt(&first)? } else { Vec::new() };
