@@ -8,6 +8,7 @@ mod runtime;
 mod scan;
 mod supply;
 mod test_rules;
+mod unused;
 
 use crate::args::Args;
 use crate::error::Error;
@@ -24,8 +25,8 @@ Usage: cargo xtask check [STEP…]
   headers    every .rs file begins with a `//!` comment that says what it is or does
   leftovers  Git has no empty file, and none that a tool leaves behind, such as *.profraw or *.orig
   scan       no IO, clock, randomness or unordered map in layers 0 to 3; nowhere an unbounded channel,
-             an unfinished macro, an ignored test or a path in a home directory; no sleep in the runtime;
-             no sleep or deadline in the tests with real processes
+             an unfinished macro or a path in a home directory; no test that is turned off, and no Rust file
+             that nothing compiles; no sleep in the runtime; no sleep or deadline in the tests with real processes
   layers     imports point downward, between crates and between the groups of the runtime; no engine below
              layer 4; each engine in one crate
   supply     licences, banned crates and sources of dependencies, as deny.toml states them
@@ -72,7 +73,8 @@ pub(crate) fn source_steps() -> Vec<Step<'static>> {
         }),
         Step::new("scan", "banned words in sources", || {
             let workspace = Workspace::read()?;
-            Ok(scan::findings(&tracked::text_files()?, &workspace))
+            let files = tracked::text_files()?;
+            Ok([scan::findings(&files, &workspace), unused::findings(&files, &workspace)].concat())
         }),
         Step::new("layers", "imports point downward, engines stay above", || {
             let mut findings = layers::findings(&Workspace::read()?);

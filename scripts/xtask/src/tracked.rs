@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::io::ErrorKind;
+use std::path::{Component, Path, PathBuf};
 use std::process::Command;
 
 use crate::cargo;
@@ -44,4 +45,17 @@ fn list(selection: &[&str]) -> Result<Vec<String>, Error> {
     // Git lists new files first, so the order would change with a commit.
     paths.sort();
     Ok(paths)
+}
+
+/// Resolves `..`. Returns `None` for a path that leaves the repository.
+pub(crate) fn normalised(path: &Path) -> Option<PathBuf> {
+    let mut result = PathBuf::new();
+    for component in path.components() {
+        if component != Component::ParentDir {
+            result.push(component);
+        } else if !result.pop() {
+            return None;
+        }
+    }
+    Some(result)
 }

@@ -67,7 +67,8 @@ fn in_rust(file: &TextFile, pure: bool, whole_file_tests: bool) -> Vec<String> {
 
 fn unfinished(line: &Line) -> Option<String> {
     let code = line.code.as_str();
-    if code.contains("#[ignore") {
+    let is_ignored_somewhere = code.contains("#[cfg_attr(") && words(code).any(|word| word == "ignore");
+    if code.contains("#[ignore") || is_ignored_somewhere {
         return Some("an ignored test; make it run, or delete it".to_owned());
     }
     let name = ["todo!", "unimplemented!"].into_iter().find(|name| code.contains(name))?;

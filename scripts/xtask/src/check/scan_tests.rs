@@ -109,7 +109,9 @@ fn channels_have_a_maximum() {
 
 #[test]
 fn nothing_is_left_unfinished_not_even_in_tests() {
-    for what in ["todo!()", "unimplemented!(\"later\")", "#[ignore]", "#[ignore = \"slow\"]"] {
+    for what in
+        ["todo!()", "unimplemented!(\"later\")", "#[ignore]", "#[ignore = \"slow\"]", "#[cfg_attr(unix, ignore)]"]
+    {
         assert_eq!(engine(what), 1, "{what}");
         assert_eq!(engine(&format!("#[cfg(test)]\nmod tests {{\n    {what}\n}}")), 1, "{what}");
         assert_eq!(engine(&format!("// {what}")), 0, "{what}");

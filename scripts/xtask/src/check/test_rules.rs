@@ -1,6 +1,6 @@
-//! Finds what makes tests unsteady, or lets them read files that are not among their declared inputs.
+//! Finds what makes tests unsteady, turns them off, or lets them read files that are not among their declared inputs.
 
-use crate::source::{lines, words};
+use crate::source::{holds_path, lines, words};
 use crate::tracked::TextFile;
 
 /// The tests with real processes.
@@ -29,9 +29,15 @@ const PAUSES: [&str; 6] = ["sleep", "sleep_ms", "park_timeout", "setTimeout", "w
 const DEADLINES: [&str; 6] =
     ["elapsed() <", "elapsed() > ", "Instant::now() <", "Instant::now() >", "Instant::now() +", "Date.now() <"];
 
+/// What the test runners of TypeScript and Python begin a test with.
+const TEST_FUNCTIONS: [&str; 4] = ["test", "it", "describe", "mark"];
+/// After one of those, these turn off that test, or all others.
+const SWITCHES: [&str; 10] = ["only", "skip", "skipIf", "skipif", "runIf", "fixme", "todo", "fail", "fails", "xfail"];
+
 /// Returns all findings, as `path:line: what`.
 pub(super) fn findings(file: &TextFile) -> Vec<String> {
     let mut findings = waits_for_time(file);
+    findings.extend(switched_off(file));
     findings.extend(compiled_in_folders(file));
     findings.into_iter().map(|(line, what)| format!("{}:{}: {what}", file.path, line + 1)).collect()
 }
@@ -65,6 +71,20 @@ fn has_pause(line: &str) -> bool {
     // These name the program, which tests start when they need a process that stays.
     let names_program = ["infinity", "== \"sleep\"", "command -v sleep"].iter().any(|text| line.contains(text));
     !names_program && words(line).any(|word| PAUSES.contains(&word))
+}
+
+/// A script that passes is remembered as a whole, so it must not leave out any test without saying so.
+fn switched_off(file: &TextFile) -> Vec<(usize, &'static str)> {
+    let name = file.path.rsplit('/').next().unwrap_or_default();
+    let is_of_pytest = name.starts_with("test_") && name.ends_with(".py");
+    if !is_of_pytest && !name.contains(".spec.") && !name.contains(".test.") {
+        return Vec::new();
+    }
+    let switches: Vec<String> =
+        TEST_FUNCTIONS.iter().flat_map(|function| SWITCHES.map(|switch| format!("{function}.{switch}"))).collect();
+    let is_found = |(_, line): &(usize, &str)| switches.iter().any(|switch| holds_path(line, switch));
+    let what = "this turns tests off; a test that cannot run prints `skipped: ` and the reason, and returns";
+    file.text.lines().enumerate().filter(is_found).map(|(n, _)| (n, what)).collect()
 }
 
 /// The folder in which a test was compiled has all files, also those that its view lacks.
@@ -119,6 +139,14 @@ mod tests {
         for (path, text) in allowed {
             assert_eq!(found(path, text), 0, "{text}");
         }
+    }
+
+    #[test]
+    fn no_test_is_turned_off() {
+        assert_eq!(found("web/tests/a.spec.ts", "test.only('a', f);\ntest.describe.skip('b', f);"), 2);
+        assert_eq!(found("web/src/lib/a.test.ts", "it.only('a', f);"), 1);
+        assert_eq!(found("sdk/python/tests/test_a.py", "@pytest.mark.skip(reason='later')"), 1);
+        assert_eq!(found("web/tests/a.spec.ts", "expect(latest.only).toBe(test.failures);"), 0);
     }
 
     #[test]

@@ -4,12 +4,12 @@
 //! these inputs, so a test fails if one is missing here.
 
 use std::collections::BTreeMap;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use super::build::{Built, WITHOUT_MANUAL};
 use crate::error::Error;
 use crate::nextest::{TestBinary, TestId};
-use crate::tracked::{self, TextFile};
+use crate::tracked::{self, TextFile, normalised};
 use crate::workspace::{Member, Workspace};
 
 /// The test program whose tests run scripts.
@@ -272,19 +272,6 @@ fn relative_literals(source: &str) -> impl Iterator<Item = &str> {
         };
         path.starts_with("../").then_some(fixed)
     })
-}
-
-/// Resolves `..`. Returns `None` for a path that leaves the repository.
-fn normalised(path: &Path) -> Option<PathBuf> {
-    let mut result = PathBuf::new();
-    for component in path.components() {
-        if component != Component::ParentDir {
-            result.push(component);
-        } else if !result.pop() {
-            return None;
-        }
-    }
-    Some(result)
 }
 
 #[cfg(test)]
