@@ -6,7 +6,7 @@ use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
-use std::process::Command;
+use std::process::{Child, Command, Stdio};
 use std::sync::OnceLock;
 
 use vigil_tests::vigil_bin;
@@ -53,7 +53,7 @@ pub(crate) fn run(page: &Page) -> Vec<String> {
     let command = command.stdout(output.try_clone().expect("a file can be shared")).stderr(output);
     let (socket, shells_end) = UnixStream::pair().expect("sockets are available");
     let mut shell = command.stdin(OwnedFd::from(shells_end)).spawn().expect("there is bash");
-    let group = ProcessGroup(shell.id());
+    let group = ProcessGroup::of(&shell);
     let (has_succeeded, judged) = std::thread::scope(|scope| {
         let judge = scope.spawn(|| {
             // This also ends a shell that hangs, for which the judge panics.
@@ -76,12 +76,26 @@ pub(crate) fn run(page: &Page) -> Vec<String> {
     complaints
 }
 
-/// A shell and all that it has started, such as nodes. They are killed on drop.
-struct ProcessGroup(u32);
+/// A shell and all that it has started, such as nodes. They are killed on drop, and when this process is interrupted.
+struct ProcessGroup {
+    /// Kills the group when its input ends.
+    guard: Child,
+}
+
+impl ProcessGroup {
+    fn of(shell: &Child) -> ProcessGroup {
+        let mut guard = Command::new("bash");
+        guard.args(["-c", &format!("read -r; kill -KILL -- -{}", shell.id())]);
+        // Ctrl-C reaches neither the shell's group nor this one.
+        guard.process_group(0).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+        ProcessGroup { guard: guard.spawn().expect("there is bash") }
+    }
+}
 
 impl Drop for ProcessGroup {
     fn drop(&mut self) {
-        Command::new("kill").args(["-KILL", "--", &format!("-{}", self.0)]).output().expect("kill exists");
+        // This closes its input first.
+        self.guard.wait().expect("a child can be waited for");
     }
 }
 
