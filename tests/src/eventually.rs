@@ -64,11 +64,12 @@ pub fn accepted<T: Debug>(value: T, accept: impl FnOnce(&T) -> bool) -> Result<T
     if accept(&value) { Ok(value) } else { Err(format!("{value:?}")) }
 }
 
-/// Shows that nothing happens: `holds` must stay true for this long in real time.
+/// Shows that nothing happens: `holds` must stay true for this long in real time, which is at most a minute.
 ///
 /// A slow machine can only make such a test pass, never fail. Prefer a jump of the [test clock](crate::TestClock).
 #[track_caller]
 pub fn throughout(time: Duration, what: &str, mut holds: impl FnMut() -> bool) {
+    assert!(time <= TIME_LIMIT / 2, "{what}: a test does not watch for {time:?}; let the test clock jump");
     let begun = Instant::now();
     eventually(what, || {
         let is_last_look = begun.elapsed() >= time;
@@ -112,6 +113,6 @@ mod tests {
     #[should_panic(expected = "it stays small: no longer true")]
     fn something_that_happens_in_time_fails_the_test() {
         let mut values = 1..;
-        throughout(TIME_LIMIT, "it stays small", || values.next() < Some(3));
+        throughout(TIME_LIMIT / 2, "it stays small", || values.next() < Some(3));
     }
 }

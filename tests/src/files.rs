@@ -15,7 +15,8 @@ const ZSTD_MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 #[track_caller]
 pub fn input(path: &str) -> PathBuf {
     // Cargo and nextest start a test in the folder of its crate.
-    fs::canonicalize(path).unwrap_or_else(|error| panic!("{path} is not among the inputs of this test: {error}"))
+    let hint = "outside the test's own folder, a file must be named whole, by a literal that begins with ../";
+    fs::canonicalize(path).unwrap_or_else(|error| panic!("{path} is not among the inputs ({error}); {hint}"))
 }
 
 /// Bytes below a data directory, without RocksDB's diagnostic files, which take some 200 KB per start.

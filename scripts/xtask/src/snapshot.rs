@@ -10,6 +10,7 @@ use std::io::{self, ErrorKind};
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 use crate::error::Error;
 use crate::out::complain;
@@ -18,6 +19,8 @@ use crate::{cargo, tracked};
 
 /// The only folders that outlast an update without being part of the checkout. They follow from lock files.
 const KEPT: &str = "node_modules";
+/// How often a command says that it is waiting for the snapshot.
+const REMINDER_SECONDS: u64 = 30;
 
 /// Proof that the current directory is the snapshot. No other process updates it until this is dropped.
 pub(crate) struct Snapshot {
@@ -51,15 +54,19 @@ pub(crate) fn cache() -> Result<PathBuf, Error> {
 
 fn lock(path: &Path) -> Result<File, Error> {
     let file = File::create(path).map_err(Error::file(path))?;
-    match file.try_lock() {
-        Ok(()) => {}
-        Err(TryLockError::WouldBlock) => {
-            complain(&format!("waiting for another build or test run, which holds {}", path.display()));
-            file.lock().map_err(Error::file(path))?;
+    let mut seconds_waited = 0;
+    loop {
+        match file.try_lock() {
+            Ok(()) => return Ok(file),
+            Err(TryLockError::WouldBlock) => {}
+            Err(TryLockError::Error(cause)) => return Err(Error::File { path: path.to_owned(), cause }),
         }
-        Err(TryLockError::Error(cause)) => return Err(Error::File { path: path.to_owned(), cause }),
+        if seconds_waited % REMINDER_SECONDS == 0 {
+            complain(&format!("waiting for another build or test run, which holds {}", path.display()));
+        }
+        std::thread::sleep(Duration::from_secs(1));
+        seconds_waited += 1;
     }
-    Ok(file)
 }
 
 /// Lets Git list the files of the snapshot and name its last commit.

@@ -108,7 +108,7 @@ fn changes_tests(variable: &str) -> bool {
     if [RELEASES, "VIGIL_REQUIRE_SERVERS"].contains(&variable) {
         return false;
     }
-    let prefixes = ["VIGIL_", "PROPTEST_", "PYTEST_", "NEXTEST_", "UPDATE_EXPECT", "CHROMIUM"];
+    let prefixes = ["VIGIL_", "PROPTEST_", "PYTEST_", "NEXTEST_", "CHROMIUM"];
     variable == "PYTHON" || prefixes.iter().any(|prefix| variable.starts_with(prefix))
 }
 
