@@ -2,6 +2,8 @@
 
 import json
 import os
+import select
+import signal
 import ssl
 import subprocess
 import time
@@ -9,6 +11,7 @@ import urllib.parse
 import urllib.request
 import uuid
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Self, TypeVar
@@ -61,6 +64,27 @@ def replaced(text: str, old: str, new: str) -> str:
     return text.replace(old, new)
 
 
+def children(process: subprocess.Popen[bytes]) -> list[int]:
+    if process.poll() is not None:
+        return []
+    return [int(child) for child in Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text().split()]
+
+
+def kill(process: subprocess.Popen[bytes]) -> None:
+    """Kills a process and waits for its children too. A node outlives its sandbox, and keeps its port until it ends."""
+    handles = []
+    for child in children(process):
+        with suppress(ProcessLookupError):
+            handles.append(os.pidfd_open(child))
+    process.kill()
+    process.wait()
+    for handle in handles:
+        with suppress(ProcessLookupError):
+            signal.pidfd_send_signal(handle, signal.SIGKILL)
+        select.select([handle], [], [], PATIENCE_SECONDS)
+        os.close(handle)
+
+
 class Processes:
     """Background processes. They are killed at the end, and their output is shown if the test fails."""
 
@@ -90,8 +114,7 @@ class Processes:
 
     def __exit__(self, *_: object) -> None:
         for process, log in reversed(self.started):
-            process.kill()
-            process.wait()
+            kill(process)
             print(f"--- {log.name}\n{log.read_text(errors='replace')[-3000:]}")
 
 

@@ -3,7 +3,6 @@
 import itertools
 import os
 import re
-import select
 import signal
 import subprocess
 from collections.abc import Iterator
@@ -11,7 +10,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from harness import DEPLOY, PATIENCE_SECONDS, VIGIL, Node, Processes, attempt, eventually, run
+from harness import DEPLOY, PATIENCE_SECONDS, VIGIL, Node, Processes, attempt, children, eventually, kill, run
 
 GATEWAY = "10.88.0.1"
 IMAGE_VARIABLES = dict(re.findall(r"^ENV (\w+)=(.*)", (DEPLOY.parent / "Containerfile").read_text(), re.MULTILINE))
@@ -82,26 +81,15 @@ class Container:
         self.process = network.processes.start(self.names[0], *self.sandbox(), "/usr/bin/vigil", *self.arguments)
 
     def kill(self) -> None:
-        # The node dies only after its sandbox, and holds the store's lock until then.
-        handles = [os.pidfd_open(child) for child in self.children()]
-        for process in (self.process, self.host.holder):
-            process.kill()
-            process.wait()
-        for handle in handles:
-            select.select([handle], [], [], PATIENCE_SECONDS)
-            os.close(handle)
+        kill(self.process)
+        kill(self.host.holder)
 
     def stop(self) -> None:
         """Asks the program to end, as a kubelet does first."""
-        if self.process.poll() is None:
-            for child in self.children():
-                os.kill(child, signal.SIGTERM)
-            self.process.wait(PATIENCE_SECONDS)
+        for child in children(self.process):
+            os.kill(child, signal.SIGTERM)
+        self.process.wait(PATIENCE_SECONDS)
         self.host.holder.kill()
-
-    def children(self) -> list[int]:
-        pid = self.process.pid
-        return [int(child) for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
 
     def succeeds(self, command: list[str]) -> bool:
         return attempt(*self.sandbox(), *command).returncode == 0
