@@ -151,7 +151,7 @@ fn parse_report(xml: &str) -> Result<Vec<TestCase>, quick_xml::Error> {
             (b"system-out" | b"system-err", Some(case)) if has_content => {
                 let escaped = reader.read_text(element.name())?;
                 let output = quick_xml::escape::unescape(&escaped)?;
-                let reasons = output.lines().filter_map(|line| line.strip_prefix("skipped: "));
+                let reasons = output.lines().filter_map(reason_for_skipping);
                 case.reasons_for_skipping.extend(reasons.map(str::to_owned));
                 if case.failed {
                     case.output += &output;
@@ -159,6 +159,14 @@ fn parse_report(xml: &str) -> Result<Vec<TestCase>, quick_xml::Error> {
             }
             _ => {}
         }
+    }
+}
+
+/// Reads `skipped: REASON`, or pytest's `SKIPPED [2] test_a.py:7: REASON`.
+fn reason_for_skipping(line: &str) -> Option<&str> {
+    match line.strip_prefix("SKIPPED [") {
+        Some(rest) => rest.split_once(": ").map(|(_place, reason)| reason),
+        None => line.strip_prefix("skipped: "),
     }
 }
 
@@ -197,6 +205,11 @@ skipped: it needs &apos;unshare&apos;</system-err></testcase>
         assert_eq!(reasons, ["it needs 'unshare'"]);
         assert_eq!(cases[3].reasons_for_skipping.len(), 1);
         assert_eq!(cases[1].output, "not skipped: no");
+    }
+
+    #[test]
+    fn a_skip_of_pytest_is_a_reason_too() {
+        assert_eq!(reason_for_skipping("SKIPPED [2] test_a.py:7: it needs: nomad"), Some("it needs: nomad"));
     }
 
     #[test]

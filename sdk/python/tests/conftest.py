@@ -28,12 +28,6 @@ def pytest_collection_modifyitems(items):
             item.add_marker("processes")
 
 
-def pytest_terminal_summary(terminalreporter):
-    """Names skipped tests in the form that keeps scripts/test from remembering the run as passed."""
-    for reason in sorted({report.longrepr[2] for report in terminalreporter.stats.get("skipped", [])}):
-        terminalreporter.write_line(f"skipped: {reason.split(': ', 1)[-1]}")
-
-
 @pytest.fixture(autouse=True)
 def isolated(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

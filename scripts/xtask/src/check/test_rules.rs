@@ -38,6 +38,7 @@ const SWITCHES: [&str; 10] = ["only", "skip", "skipIf", "skipif", "runIf", "fixm
 pub(super) fn findings(file: &TextFile) -> Vec<String> {
     let mut findings = waits_for_time(file);
     findings.extend(switched_off(file));
+    findings.extend(misnamed(file));
     findings.extend(compiled_in_folders(file));
     findings.into_iter().map(|(line, what)| format!("{}:{}: {what}", file.path, line + 1)).collect()
 }
@@ -82,9 +83,31 @@ fn switched_off(file: &TextFile) -> Vec<(usize, &'static str)> {
     }
     let switches: Vec<String> =
         TEST_FUNCTIONS.iter().flat_map(|function| SWITCHES.map(|switch| format!("{function}.{switch}"))).collect();
-    let is_found = |(_, line): &(usize, &str)| switches.iter().any(|switch| holds_path(line, switch));
-    let what = "this turns tests off; a test that cannot run prints `skipped: ` and the reason, and returns";
+    let is_found = |(_, line): &(usize, &str)| {
+        // pytest hides what a passing test prints.
+        let is_hidden_skip = is_of_pytest && line.contains("print(") && line.contains("skipped: ");
+        is_hidden_skip || switches.iter().any(|switch| holds_path(line, switch))
+    };
+    let what = if is_of_pytest {
+        "this turns tests off; a test that cannot run calls `pytest.skip` with the reason"
+    } else {
+        "this turns tests off; a test that cannot run prints `skipped: ` and the reason, and returns"
+    };
     file.text.lines().enumerate().filter(is_found).map(|(n, _)| (n, what)).collect()
+}
+
+/// The test runners find their files by name and folder, and say nothing about others.
+fn misnamed(file: &TextFile) -> Option<(usize, &'static str)> {
+    let name = file.path.rsplit('/').next().unwrap_or_default();
+    if name.ends_with(".py") && !name.starts_with("test_") {
+        let first_test = file.text.lines().position(|line| line.starts_with("def test_"))?;
+        return Some((first_test, "pytest runs this only if the file's name begins with `test_`"));
+    }
+    let is_at = |folder, ending| file.path.starts_with(folder) && name.ends_with(ending);
+    let is_run = is_at("web/tests/", ".spec.ts") || is_at("web/src/", ".test.ts");
+    let looks_like_test = [".spec.ts", ".test.ts", ".spec.js", ".test.js"].iter().any(|ending| name.ends_with(ending));
+    let what = "nothing runs this file; tests are web/tests/*.spec.ts, web/src/**/*.test.ts, or in sdk/tests";
+    (looks_like_test && !is_run).then_some((0, what))
 }
 
 /// The folder in which a test was compiled has all files, also those that its view lacks.
@@ -146,7 +169,17 @@ mod tests {
         assert_eq!(found("web/tests/a.spec.ts", "test.only('a', f);\ntest.describe.skip('b', f);"), 2);
         assert_eq!(found("web/src/lib/a.test.ts", "it.only('a', f);"), 1);
         assert_eq!(found("sdk/python/tests/test_a.py", "@pytest.mark.skip(reason='later')"), 1);
+        assert_eq!(found("deploy/tests/test_a.py", "print('skipped: no nomad')"), 1);
         assert_eq!(found("web/tests/a.spec.ts", "expect(latest.only).toBe(test.failures);"), 0);
+    }
+
+    #[test]
+    fn a_test_is_where_its_runner_looks() {
+        for path in ["web/tests/a.test.ts", "web/src/lib/a.spec.ts", "sdk/typescript/src/a.test.ts"] {
+            assert_eq!(found(path, ""), 1, "{path}");
+        }
+        assert_eq!(found("sdk/python/tests/tests_a.py", "def test_a():"), 1);
+        assert_eq!(found("sdk/python/tests/support.py", "def helper():"), 0);
     }
 
     #[test]

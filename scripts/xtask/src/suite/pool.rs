@@ -88,6 +88,8 @@ impl Pool<'_> {
         command.arg("--cargo-quiet").args(ALL_TESTS).arg("--profile=suite");
         // Otherwise the environment could hide a failure, or colour the lines that are counted.
         command.args(["--retries=0", "--color=never"]).env_remove("UPDATE_EXPECT");
+        // This makes pytest list its skipped tests, besides the failed ones.
+        command.env("PYTEST_ADDOPTS", "-ra");
         command.args(filters.iter().map(|filter| format!("--filterset={filter}")));
         command.arg(format!("--tool-config-file=xtask:{}", self.write_settings(&report)?.display()));
         command.env("SUITE_SIMULATIONS", self.simulations.line());
