@@ -14,8 +14,8 @@ const ZSTD_MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 /// `scripts/test` gives a test program only its own folder, and what its code names in literals that begin with `../`.
 #[track_caller]
 pub fn input(path: &str) -> PathBuf {
-    // Cargo and nextest start a test in the folder of its crate.
     let hint = "outside the test's own folder, a file must be named whole, by a literal that begins with ../";
+    // Cargo and nextest start a test in the folder of its crate.
     fs::canonicalize(path).unwrap_or_else(|error| panic!("{path} is not among the inputs ({error}); {hint}"))
 }
 

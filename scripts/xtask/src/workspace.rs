@@ -28,7 +28,7 @@ pub(crate) struct Member {
     pub(crate) test_targets: Vec<String>,
     /// The names of its programs.
     pub(crate) programs: Vec<String>,
-    /// The first file of each of its targets, relative to the root.
+    /// The crate root of each of its targets, such as `src/lib.rs`, by its path in the repository.
     pub(crate) roots: Vec<PathBuf>,
     id: String,
 }
@@ -171,12 +171,12 @@ fn member(package: &Value, root: &str) -> Result<Member, Error> {
         imports: imports.filter_map(|dependency| dependency["name"].as_str().map(str::to_owned)).collect(),
         test_targets: package["targets"].as_array().into_iter().flatten().filter_map(test_target).collect(),
         programs: package["targets"].as_array().into_iter().flatten().filter_map(program).collect(),
-        roots: package["targets"].as_array().into_iter().flatten().filter_map(|it| first_file(it, root)).collect(),
+        roots: package["targets"].as_array().into_iter().flatten().filter_map(|it| crate_root(it, root)).collect(),
         id: text(package, "id")?.to_owned(),
     })
 }
 
-fn first_file(target: &Value, root: &str) -> Option<PathBuf> {
+fn crate_root(target: &Value, root: &str) -> Option<PathBuf> {
     Path::new(target["src_path"].as_str()?).strip_prefix(root).ok().map(Path::to_owned)
 }
 

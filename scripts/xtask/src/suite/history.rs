@@ -45,11 +45,7 @@ impl History {
 
     /// Forgets an earlier pass of a group that is about to run. If the run is interrupted, nobody would record a failure.
     pub(super) fn forget(&self, fingerprint: &Hash) -> Result<(), Error> {
-        let mark = self.mark(fingerprint);
-        match fs::remove_file(&mark) {
-            Err(cause) if cause.kind() != ErrorKind::NotFound => Err(Error::File { path: mark, cause }),
-            _ => Ok(()),
-        }
+        remove_if_present(&self.mark(fingerprint))
     }
 
     /// Remembers a group if all its tests have passed. The cases must be those of a complete run.
@@ -79,6 +75,14 @@ impl History {
         }
         let path = self.path("durations.json");
         fs::write(&path, serde_json::json!(durations).to_string()).map_err(Error::file(path))
+    }
+}
+
+/// Removes a file that an earlier run may have left.
+pub(super) fn remove_if_present(path: &Path) -> Result<(), Error> {
+    match fs::remove_file(path) {
+        Err(cause) if cause.kind() != ErrorKind::NotFound => Err(Error::File { path: path.to_owned(), cause }),
+        _ => Ok(()),
     }
 }
 

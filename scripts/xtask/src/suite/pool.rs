@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::build::ALL_TESTS;
-use super::history::Durations;
+use super::history::{Durations, remove_if_present};
 use super::inputs::{Group, Processes, SCRIPTS_BINARY};
 use super::progress::{Progress, Stage};
 use super::views::Views;
@@ -77,10 +76,7 @@ impl Pool<'_> {
 
     fn run(&self, mut command: Command, tests: &[TestId], filters: &[String], report: &str) -> Result<Attempt, Error> {
         let report = self.folder.join(report);
-        match fs::remove_file(&report) {
-            Err(cause) if cause.kind() != ErrorKind::NotFound => return Err(Error::File { path: report, cause }),
-            _ => {}
-        }
+        remove_if_present(&report)?;
         if tests.is_empty() {
             return Ok(Attempt { cases: Vec::new(), is_complete: true });
         }
