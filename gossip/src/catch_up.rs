@@ -4,6 +4,9 @@
 //! node now knows at least what the peer held when the question was sent. It notes what it lacks of that in a [`Mark`],
 //! and has caught up to the time of the question once those blocks are stored. No clocks are compared, so neither skew
 //! nor a slow link can make a node seem more current than it is.
+//!
+//! An author may hand a body to a member and drop it, after that member's answer and before its own. So a body that its
+//! author has dropped counts as gone only when every other peer has answered a question sent after that became known.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,7 +14,7 @@ use vigil_model::ranges::clip;
 use vigil_model::{Class, ClassSet, LogId, NodeId};
 
 use crate::entry::BLOCKS_MAX;
-use crate::logs::Held;
+use crate::logs::{Held, Number};
 use crate::machine::Gossip;
 use crate::message::Message;
 use crate::peer::{Holding, LinkState, Peer};
@@ -34,10 +37,15 @@ pub(crate) struct Mark {
     wanted: Vec<(LogId, u64)>,
 }
 
+/// For each log and class with bodies that are missing here, the seq below which the author has dropped its own.
+type AuthorFloors = BTreeMap<(Number, Class), u64>;
+
 /// A question that the peer has not answered yet.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 struct Question {
     sent_at: u64,
+    /// As known when it was sent.
+    floors: AuthorFloors,
     /// Either side requested names of logs after it was sent, so the answer may overtake entries that belong to it.
     overtaken: bool,
 }
@@ -52,6 +60,8 @@ pub(crate) struct CatchUp {
     owes_answer: bool,
     /// Oldest first.
     pub(crate) marks: VecDeque<Mark>,
+    /// Those of the newest mark's question. The peer has reported all that it was handed below them.
+    floors: AuthorFloors,
 }
 
 impl CatchUp {
@@ -62,19 +72,15 @@ impl CatchUp {
             question.overtaken = true;
         }
     }
+
+    /// Whether the author may have handed the peer a body below `end` since the peer's newest mark. A peer without
+    /// marks makes answers incomplete by itself.
+    fn may_have_been_handed(&self, log: Number, class: Class, end: u64) -> bool {
+        !self.marks.is_empty() && self.floors.get(&(log, class)).is_none_or(|floor| *floor < end)
+    }
 }
 
 impl LinkState {
-    /// Sends a question unless one is open. Returns whether it did.
-    pub(crate) fn ask(&mut self, now: u64, effects: &mut Vec<GossipEffect>) -> bool {
-        let may_ask = self.catch_up.supported && self.catch_up.question.is_none();
-        let sent = may_ask && Gossip::send(self, Message::Ask, effects);
-        if sent {
-            self.catch_up.question = Some(Question { sent_at: now, overtaken: false });
-        }
-        sent
-    }
-
     /// Whether entries that the peer has sent are still incomplete.
     fn awaits_entries(&self) -> bool {
         self.receiving_frontier || self.waits_until.is_some() || !self.ask_later.is_empty() || self.overflowed
@@ -94,6 +100,29 @@ impl Gossip {
             by_peer.insert(peer.node, Class::ALL.map(newest_reached));
         }
         by_peer
+    }
+
+    /// Sends a question unless one is open. Returns whether it did.
+    pub(crate) fn ask(&mut self, node: NodeId, now: u64, effects: &mut Vec<GossipEffect>) -> bool {
+        let link_state = self.link_state(node);
+        let may_ask = link_state.catch_up.supported && link_state.catch_up.question.is_none();
+        let sent = may_ask && Gossip::send(link_state, Message::Ask, effects);
+        if sent {
+            let question = Question { sent_at: now, floors: self.author_floors(), overtaken: false };
+            self.link_state(node).catch_up.question = Some(question);
+        }
+        sent
+    }
+
+    fn author_floors(&self) -> AuthorFloors {
+        let mut floors = AuthorFloors::new();
+        for (number, held) in self.logs.iter().filter(|(_, held)| held.lacks(self.fetches(&held.log.node))) {
+            let Some(author) = self.peers.get(&held.log.node) else { continue };
+            let Some(holding) = author.holding(number) else { continue };
+            let lacking = Class::ALL.into_iter().filter(|class| held.lacks(ClassSet::one(*class)));
+            floors.extend(lacking.map(|class| ((number, class), dropped_below(author, holding, class))));
+        }
+        floors
     }
 
     pub(crate) fn on_ask(&mut self, node: NodeId, effects: &mut Vec<GossipEffect>) {
@@ -131,9 +160,9 @@ impl Gossip {
         };
         self.note_own_blocks(node, blocks, now, effects);
         if question.overtaken {
-            self.link_state(node).ask(now, effects);
+            self.ask(node, now, effects);
         } else {
-            self.mark(node, question.sent_at);
+            self.mark(node, question.sent_at, question.floors);
         }
     }
 
@@ -153,12 +182,12 @@ impl Gossip {
     /// is assumed to have been in transit for at most one interval.
     pub(crate) fn on_round_end(&mut self, node: NodeId, now: u64) {
         if !self.link_state(node).catch_up.supported {
-            self.mark(node, now.saturating_sub(self.config.frontier_ms));
+            self.mark(node, now.saturating_sub(self.config.frontier_ms), self.author_floors());
         }
     }
 
     /// Notes what this node lacks of what the peer has reported, which is at least what it held `at` that time.
-    fn mark(&mut self, node: NodeId, at: u64) {
+    fn mark(&mut self, node: NodeId, at: u64, floors: AuthorFloors) {
         let peer = &self.peers[&node];
         let Some(link_state) = peer.up().filter(|link_state| !link_state.awaits_entries()) else { return };
         let mut wanted: Vec<(LogId, u64)> = link_state.claims.iter().map(|(log, claim)| (*log, claim.blocks)).collect();
@@ -177,11 +206,12 @@ impl Gossip {
             wanted.push((held.log, blocks));
         }
         wanted.retain(|(log, _)| !self.restrictions.disregards(&node, &log.node));
-        let marks = &mut self.link_state(node).catch_up.marks;
-        if marks.len() == MARKS_MAX {
-            marks.pop_front();
+        let catch_up = &mut self.link_state(node).catch_up;
+        if catch_up.marks.len() == MARKS_MAX {
+            catch_up.marks.pop_front();
         }
-        marks.push_back(Mark { at, wanted });
+        catch_up.marks.push_back(Mark { at, wanted });
+        catch_up.floors = floors;
     }
 
     /// Whether the headers of a mark are stored, with their bodies of `class`. Control records are always needed,
@@ -199,21 +229,23 @@ impl Gossip {
             let lacks = |class| {
                 let by_peer = peer.holding(number).is_some_and(|holding| is_owed(peer, holding, held, class, blocks));
                 // Below its floor, an author may have kept a body, or handed it to a member after that member's mark.
-                by_peer || (peer.node == log.node && self.can_fetch_missing(log, class, blocks))
+                by_peer || (peer.node == log.node && self.may_be_at_a_peer(number, class, blocks))
             };
             held.stored() >= blocks && !needed.iter().any(lacks)
         })
     }
 
-    /// Whether a linked peer has a body of `class` below `blocks` that is missing here.
-    fn can_fetch_missing(&self, log: &LogId, class: Class, blocks: u64) -> bool {
-        let Some(number) = self.logs.number(log) else { return false };
-        let missing = clip(&self.logs.get(number).missing(class), 0..blocks);
-        if missing.is_empty() {
-            return false;
-        }
-        let sources = self.peers.values().filter(|peer| peer.up().is_some() && peer.follows(&log.node).has(class));
-        sources.filter_map(|peer| peer.holding(number)).any(|holding| !holding.has(class, &missing).is_empty())
+    /// Whether a linked peer has, or may have been handed, a body of `class` below `blocks` that is missing here.
+    fn may_be_at_a_peer(&self, number: Number, class: Class, blocks: u64) -> bool {
+        let held = self.logs.get(number);
+        let author = held.log.node;
+        let missing = clip(&held.missing(class), 0..blocks);
+        let Some(last) = missing.last() else { return false };
+        self.peers.values().filter(|peer| peer.follows(&author).has(class)).any(|peer| {
+            let Some(link_state) = peer.up() else { return false };
+            let has_some = peer.holding(number).is_some_and(|holding| !holding.has(class, &missing).is_empty());
+            has_some || (peer.node != author && link_state.catch_up.may_have_been_handed(number, class, last.end))
+        })
     }
 }
 
@@ -230,11 +262,15 @@ fn is_owed(peer: &Peer, holding: &Holding, held: &Held, class: Class, blocks: u6
     if peer.node != held.log.node {
         return !holding.has(class, &missing).is_empty();
     }
+    let floor = dropped_below(peer, holding, class);
+    missing.iter().any(|range| range.end > floor)
+}
+
+/// Returns the seq below which a peer has dropped the bodies that it lacks.
+fn dropped_below(peer: &Peer, holding: &Holding, class: Class) -> u64 {
+    let Some(gaps) = &holding.gaps else { return 0 };
+    // Some older versions do not send their floor. A gap from the first block on is what they dropped.
     let reports_floors = peer.up().is_some_and(|link_state| link_state.catch_up.supported);
-    let dropped_below = holding.gaps.as_ref().map_or(0, |gaps| {
-        // Some older versions do not send their floor. A gap from the first block on is what they dropped.
-        let front = gaps.of(class).first().filter(|gap| gap.start == 0 && !reports_floors);
-        gaps.floor(class).max(front.map_or(0, |gap| gap.end))
-    });
-    missing.iter().any(|range| range.end > dropped_below)
+    let front = gaps.of(class).first().filter(|gap| gap.start == 0 && !reports_floors);
+    gaps.floor(class).max(front.map_or(0, |gap| gap.end))
 }

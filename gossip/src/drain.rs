@@ -19,9 +19,8 @@ impl Gossip {
 
     pub(crate) fn pause_peer(&mut self, peer: &NodeId, now: u64, effects: &mut Vec<GossipEffect>) {
         if self.can_pause(peer) {
-            let link_state = self.link_state(*peer);
-            Gossip::send(link_state, Message::Pause, effects);
-            link_state.ask(now, effects);
+            Gossip::send(self.link_state(*peer), Message::Pause, effects);
+            self.ask(*peer, now, effects);
         }
     }
 

@@ -145,7 +145,7 @@ impl Gossip {
             let link_state = self.peers.get_mut(&node).and_then(|peer| peer.link_state.as_mut()).expect("still linked");
             link_state.waits_until = Some(wait);
         }
-        self.link_state(node).ask(now, effects);
+        self.ask(node, now, effects);
         self.plan(node, now, effects);
     }
 

@@ -79,7 +79,8 @@ impl Gossip {
         if news && Gossip::send(link_state, Message::Digest(digest), effects) {
             link_state.sent_digest = digest;
         }
-        let asked = link_state.ask(now, effects);
+        let asked = self.ask(node, now, effects);
+        let link_state = self.link_state(node);
         if !news && !asked {
             Gossip::send(link_state, Message::Same, effects);
         }
