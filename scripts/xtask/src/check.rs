@@ -3,12 +3,12 @@
 mod headers;
 mod layers;
 mod leftovers;
+mod modules;
 mod pure;
 mod runtime;
 mod scan;
 mod supply;
 mod test_rules;
-mod unused;
 
 use crate::args::Args;
 use crate::error::Error;
@@ -74,7 +74,8 @@ pub(crate) fn source_steps() -> Vec<Step<'static>> {
         Step::new("scan", "banned words in sources", || {
             let workspace = Workspace::read()?;
             let files = tracked::text_files()?;
-            Ok([scan::findings(&files, &workspace), unused::findings(&files, &workspace)].concat())
+            let modules = modules::reached_from(workspace.members.iter().flat_map(|member| &member.roots), &files);
+            Ok([scan::findings(&files, &modules, &workspace), modules::unused(&files, &modules, &workspace)].concat())
         }),
         Step::new("layers", "imports point downward, engines stay above", || {
             let mut findings = layers::findings(&Workspace::read()?);

@@ -6,7 +6,7 @@
 mod test_only;
 mod uses;
 
-pub(crate) use test_only::{test_lines, test_modules};
+pub(crate) use test_only::test_lines;
 pub(crate) use uses::use_paths;
 
 /// One line of a file, split into code and comments.

@@ -3,10 +3,11 @@
 //! The rules are textual, so they only see what is written. A clock behind a third-party type, or iteration over a map
 //! marked `lookup only`, is left to clippy and reviewers.
 
-use std::collections::BTreeSet;
+use std::path::Path;
 
+use super::modules::{Compiled, Modules};
 use super::{pure, runtime, test_rules};
-use crate::source::{Line, lines, test_lines, test_modules, use_paths, words};
+use crate::source::{Line, lines, test_lines, use_paths, words};
 use crate::tracked::TextFile;
 use crate::workspace::Workspace;
 
@@ -22,20 +23,19 @@ const KEYS_OF_SUPERUSER: &str = concat!("/ro", "ot/.ssh");
 const HOME_FOUND: &str = "a path in a home directory; make it relative, or mark it `sample data`";
 
 /// Returns all findings, as `path:line: what`.
-pub(super) fn findings(files: &[TextFile], workspace: &Workspace) -> Vec<String> {
+pub(super) fn findings(files: &[TextFile], modules: &Modules, workspace: &Workspace) -> Vec<String> {
     let pure_folders: Vec<String> = workspace
         .members
         .iter()
         .filter(|member| member.is_pure())
         .map(|member| format!("{}/src/", member.folder))
         .collect();
-    let for_tests = test_files(files);
     let mut findings = Vec::new();
     for file in files {
         findings.extend(test_rules::findings(file));
         if file.path.ends_with(".rs") {
             let pure = pure_folders.iter().any(|folder| file.path.starts_with(folder));
-            findings.extend(in_rust(file, pure, for_tests.contains(&file.path)));
+            findings.extend(in_rust(file, pure, is_for_tests(&file.path, modules)));
         } else {
             findings.extend(stray_homes(file, |_| false));
         }
@@ -111,24 +111,9 @@ fn names_one_of(line: &str, homes: &[&str]) -> bool {
     })
 }
 
-/// Returns the test-only files: modules under `#[cfg(test)]`, the files in their folders, and integration tests.
-fn test_files(files: &[TextFile]) -> BTreeSet<String> {
-    let roots: Vec<String> = files.iter().filter(|file| file.path.ends_with(".rs")).flat_map(test_roots).collect();
-    let belongs = |path: &str| {
-        let in_folder = path.contains("/tests/") || path.contains("/benches/");
-        in_folder || roots.iter().any(|root| path == format!("{root}.rs") || path.starts_with(&format!("{root}/")))
-    };
-    files.iter().map(|file| file.path.clone()).filter(|path| belongs(path)).collect()
-}
-
-/// Returns the paths of the test modules that a file declares, without `.rs`.
-fn test_roots(file: &TextFile) -> Vec<String> {
-    let (folder, name) = file.path.rsplit_once('/').unwrap_or(("", &file.path));
-    let folder = match name {
-        "lib.rs" | "main.rs" | "mod.rs" => folder.to_owned(),
-        _ => format!("{folder}/{}", name.trim_end_matches(".rs")),
-    };
-    test_modules(&lines(&file.text)).into_iter().map(|module| format!("{folder}/{module}")).collect()
+fn is_for_tests(path: &str, modules: &Modules) -> bool {
+    let is_in_test_folder = path.contains("/tests/") || path.contains("/benches/");
+    is_in_test_folder || modules.get(Path::new(path)) == Some(&Compiled::ForTests)
 }
 
 #[cfg(test)]

@@ -18,7 +18,8 @@ fn file(path: &str, text: &str) -> TextFile {
 }
 
 fn found(files: &[TextFile]) -> Vec<String> {
-    findings(files, &Workspace::parse(WORKSPACE).expect("the fixture is metadata"))
+    let modules = crate::check::modules::reached_from(["model/src/lib.rs".into()].iter(), files);
+    findings(files, &modules, &Workspace::parse(WORKSPACE).expect("the fixture is metadata"))
 }
 
 /// Counts the findings for one line in a pure layer.
@@ -83,7 +84,7 @@ fn an_unordered_map_needs_a_reason() {
 fn test_modules_in_files_of_their_own_are_free() {
     let files = [
         file("model/src/lib.rs", "mod time;\n#[cfg(test)]\nmod rig;"),
-        file("model/src/rig.rs", "use std::fs;"),
+        file("model/src/rig.rs", "use std::fs;\nmod deep;"),
         file("model/src/rig/deep.rs", "use std::fs;"),
         file("model/src/time.rs", "#[cfg(test)]\nmod tests;"),
         file("model/src/time/tests.rs", "use std::fs;"),

@@ -76,9 +76,8 @@ fn has_pause(line: &str) -> bool {
 
 /// A script that passes is remembered as a whole, so it must not leave out any test without saying so.
 fn switched_off(file: &TextFile) -> Vec<(usize, &'static str)> {
-    let name = file.path.rsplit('/').next().unwrap_or_default();
-    let is_of_pytest = name.starts_with("test_") && name.ends_with(".py");
-    if !is_of_pytest && !name.contains(".spec.") && !name.contains(".test.") {
+    let is_of_pytest = is_named_for_pytest(file);
+    if !is_of_pytest && !is_named_like_a_web_test(file) {
         return Vec::new();
     }
     let switches: Vec<String> =
@@ -98,16 +97,23 @@ fn switched_off(file: &TextFile) -> Vec<(usize, &'static str)> {
 
 /// The test runners find their files by name and folder, and say nothing about others.
 fn misnamed(file: &TextFile) -> Option<(usize, &'static str)> {
-    let name = file.path.rsplit('/').next().unwrap_or_default();
-    if name.ends_with(".py") && !name.starts_with("test_") {
+    if file.path.ends_with(".py") && !is_named_for_pytest(file) {
         let first_test = file.text.lines().position(|line| line.starts_with("def test_"))?;
         return Some((first_test, "pytest runs this only if the file's name begins with `test_`"));
     }
-    let is_at = |folder, ending| file.path.starts_with(folder) && name.ends_with(ending);
+    let is_at = |folder, ending| file.path.starts_with(folder) && file.path.ends_with(ending);
     let is_run = is_at("web/tests/", ".spec.ts") || is_at("web/src/", ".test.ts");
-    let looks_like_test = [".spec.ts", ".test.ts", ".spec.js", ".test.js"].iter().any(|ending| name.ends_with(ending));
     let what = "nothing runs this file; tests are web/tests/*.spec.ts, web/src/**/*.test.ts, or in sdk/tests";
-    (looks_like_test && !is_run).then_some((0, what))
+    (is_named_like_a_web_test(file) && !is_run).then_some((0, what))
+}
+
+fn is_named_for_pytest(file: &TextFile) -> bool {
+    let name = file.path.rsplit('/').next().unwrap_or_default();
+    name.starts_with("test_") && name.ends_with(".py")
+}
+
+fn is_named_like_a_web_test(file: &TextFile) -> bool {
+    [".spec.ts", ".test.ts", ".spec.js", ".test.js"].iter().any(|ending| file.path.ends_with(ending))
 }
 
 /// The folder in which a test was compiled has all files, also those that its view lacks.

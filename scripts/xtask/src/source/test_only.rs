@@ -1,4 +1,4 @@
-//! Finds the lines and files that exist only for tests.
+//! Finds the lines that exist only for tests.
 
 use super::Line;
 
@@ -13,17 +13,6 @@ pub(crate) fn test_lines(lines: &[Line]) -> Vec<bool> {
         marks[start..=end].fill(true);
     }
     marks
-}
-
-/// Names of modules that are declared `#[cfg(test)] mod name;` and live in files of their own.
-pub(crate) fn test_modules(lines: &[Line]) -> Vec<String> {
-    let declared = attribute_lines(lines).filter_map(|start| {
-        let text: Vec<&str> = lines[start..=item_end(lines, start)].iter().map(|line| line.code.as_str()).collect();
-        let text = text.join(" ");
-        let name = text.split(" mod ").nth(1)?.trim().strip_suffix(';')?.trim();
-        Some(name.to_owned())
-    });
-    declared.collect()
 }
 
 fn attribute_lines(lines: &[Line]) -> impl Iterator<Item = usize> {
@@ -69,14 +58,5 @@ mod tests {
         assert_eq!(marked("#[cfg(test)]\n#[path = \"x\"]\nfn f(a: [u8; 2]) {\n}\nfn d() {}"), "tttt.");
         assert_eq!(marked("#![cfg(test)]\nfn a() {}"), "tt");
         assert_eq!(marked("// #[cfg(test)]\nfn a() {}"), "..");
-    }
-
-    #[test]
-    fn modules_in_files_of_their_own_are_named() {
-        assert_eq!(
-            test_modules(&lines("#[cfg(test)]\nmod tests;\nmod a;\n#[cfg(test)]\npub(crate) mod rig;")),
-            ["tests", "rig"]
-        );
-        assert_eq!(test_modules(&lines("#[cfg(test)]\nmod tests {\n}")), Vec::<String>::new());
     }
 }
