@@ -154,9 +154,15 @@ fn program(command: &Command) -> String {
     command.get_program().to_string_lossy().into_owned()
 }
 
+/// Returns the beginning of a command, for a message. The quick build has hundreds of arguments.
 fn line(command: &Command) -> String {
-    let words = command.get_args().map(|word| word.to_string_lossy().into_owned());
-    std::iter::once(program(command)).chain(words).collect::<Vec<_>>().join(" ")
+    const ARGUMENTS_SHOWN: usize = 8;
+    let mut words = vec![program(command)];
+    words.extend(command.get_args().take(ARGUMENTS_SHOWN).map(|word| word.to_string_lossy().into_owned()));
+    if command.get_args().len() > ARGUMENTS_SHOWN {
+        words.push("…".to_owned());
+    }
+    words.join(" ")
 }
 
 #[cfg(test)]

@@ -195,9 +195,10 @@ fn errors_are_reported_with_their_position() {
 #[test]
 fn the_depth_limit_is_reported() {
     let mut value = serde_json::json!({"phrase": "a"});
-    for _ in 0..3_000 {
-        value = serde_json::json!({"not": value});
+    // Copying or dropping a much deeper value would overflow the stack of an unoptimised build.
+    for key in ["not"; 1_000].into_iter().chain(["filter"]) {
+        value = serde_json::Value::from_iter([(key, value)]);
     }
-    let error = from_json(&serde_json::json!({"filter": value}), NOW).expect_err("too deep");
+    let error = from_json(&value, NOW).expect_err("too deep");
     assert!(error.message.contains("levels deep"), "{error}");
 }
