@@ -1,15 +1,27 @@
 # Finds or installs what the tests in other languages need. Sourced after common.sh, with $here set to this folder.
 # shellcheck shell=bash disable=SC2034,SC2154
 
-# Sets VIGIL_BIN to the absolute path of the program to test.
+# Makes VIGIL_BIN the absolute path of the program to test. If it is not set, the checkout is built, because an earlier
+# build may lack the latest edits. Arguments are passed to `cargo xtask build`.
 use_program() {
     if [ -z "${VIGIL_BIN:-}" ]; then
         use_target_directory
-        VIGIL_BIN="$CARGO_TARGET_DIR/release/vigil"
+        settle_rocksdb_paths
+        announce_build
+        VIGIL_BIN="$(cd "$here/.." && cargo xtask build "$@")"
     fi
-    [ -x "$VIGIL_BIN" ] || fail "no node at $VIGIL_BIN; run cargo build --release, or set VIGIL_BIN"
+    [ -x "$VIGIL_BIN" ] || fail "VIGIL_BIN names no program: $VIGIL_BIN"
     VIGIL_BIN="$(realpath "$VIGIL_BIN")"
 }
+
+# Fails unless web/dist is the build of the sources. It builds elsewhere, because cargo may be reading web/dist.
+dist_is_fresh() (
+    cd "$here/../web" || exit
+    scratch="$(mktemp -d)"
+    trap 'rm -rf "$scratch"' EXIT
+    VIGIL_UI_OUT="$scratch/dist" npm run --silent build >"$scratch/log" 2>&1 || fail "the build failed: $(cat "$scratch/log")"
+    diff -rq "$scratch/dist" dist >&2 || fail "web/dist is stale: run \`npm run build\` in web/ and commit the result"
+)
 
 # Sets VIGIL_MODEL_RUNNER to the absolute path of the runner to test. Scripts share its build, and cargo makes them take turns.
 use_model_runner() {

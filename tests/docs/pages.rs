@@ -51,6 +51,9 @@ pub(crate) fn all() -> Vec<Page> {
     let names: BTreeSet<&str> = pages.iter().map(|page| page.name.as_str()).collect();
     assert_eq!(names.len(), pages.len(), "two pages have the same file name");
     if let Ok(chosen) = std::env::var("VIGIL_DOCS_PAGES") {
+        for name in chosen.split_whitespace() {
+            assert!(names.contains(name), "VIGIL_DOCS_PAGES takes file names such as vql.md, and no page is `{name}`");
+        }
         pages.retain(|page| chosen.split_whitespace().any(|name| name == page.name));
     }
     pages

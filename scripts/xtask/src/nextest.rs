@@ -1,6 +1,6 @@
 //! Starts `cargo nextest`, and reads its lists and reports.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -125,6 +125,13 @@ fn list(kind: &str, arguments: &[&str]) -> Result<Value, Error> {
     serde_json::from_str(&cargo::output(&mut list)?).map_err(|error| Error::Report(error.to_string()))
 }
 
+/// Returns the settings that make a run with this profile write its JUnit report.
+pub(crate) fn settings_for_report(profile: &str, report: &Path) -> String {
+    let path = Value::from(report.to_string_lossy());
+    // A test that cannot run on this machine says so in its output.
+    format!("[profile.{profile}.junit]\npath = {path}\nstore-success-output = true\n")
+}
+
 /// Reads the JUnit report of a run.
 pub(crate) fn read_report(path: &Path) -> Result<Vec<TestCase>, Error> {
     let text = std::fs::read_to_string(path).map_err(Error::file(path))?;
@@ -160,6 +167,19 @@ fn parse_report(xml: &str) -> Result<Vec<TestCase>, quick_xml::Error> {
             _ => {}
         }
     }
+}
+
+/// Returns a line of the summary for each reason that tests have given for skipping themselves or a part.
+pub(crate) fn not_run(cases: &[TestCase]) -> Vec<String> {
+    let mut by_reason: BTreeMap<&str, Vec<&TestId>> = BTreeMap::new();
+    for case in cases {
+        case.reasons_for_skipping.iter().for_each(|reason| by_reason.entry(reason).or_default().push(&case.id));
+    }
+    let line = |(reason, tests): (&str, Vec<&TestId>)| match tests.len() {
+        1 => format!("not run: all or part of {}, because {reason}", tests[0]),
+        count => format!("not run: all or part of {count} tests such as {}, because {reason}", tests[0]),
+    };
+    by_reason.into_iter().map(line).collect()
 }
 
 /// Reads `skipped: REASON`, or pytest's `SKIPPED [2] test_a.py:7: REASON`.
@@ -201,9 +221,7 @@ skipped: it needs &apos;unshare&apos;</system-err></testcase>
         };
         assert_eq!(cases[0], passes);
         assert_eq!(cases.iter().map(|case| case.failed).collect::<Vec<_>>(), [false, true, true, false]);
-        let reasons: Vec<&String> = cases.iter().flat_map(|case| &case.reasons_for_skipping).collect();
-        assert_eq!(reasons, ["it needs 'unshare'"]);
-        assert_eq!(cases[3].reasons_for_skipping.len(), 1);
+        assert_eq!(not_run(&cases), ["not run: all or part of vigil-query::it a::skips, because it needs 'unshare'"]);
         assert_eq!(cases[1].output, "not skipped: no");
     }
 

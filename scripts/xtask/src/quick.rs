@@ -3,11 +3,13 @@
 //! In the quick build for the edit loop, Vigil's own crates are incremental and not optimised. Their dependencies come
 //! from the release build.
 
+use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
 use crate::args::Args;
 use crate::error::Error;
+use crate::nextest::TestCase;
 use crate::out::print_line;
 use crate::workspace::{Member, Workspace};
 use crate::{cargo, dist, nextest, snapshot};
@@ -48,11 +50,21 @@ fn build_runner() -> Result<PathBuf, Error> {
     dist::build_runner()
 }
 
-/// Builds and runs the tests of one crate. Returns a message if any fails.
-pub(crate) fn test(name: &str, filters: &[String]) -> Result<Vec<String>, Error> {
+/// Builds and runs the tests of one crate. Returns whether they have passed, and their results.
+pub(crate) fn test(name: &str, filters: &[String]) -> Result<(bool, Vec<TestCase>), Error> {
     let workspace = Workspace::read()?;
-    let passed = cargo::succeeds(tests(&workspace, &[workspace.find(name)?])?.args(filters))?;
-    Ok(if passed { Vec::new() } else { vec!["a test failed, or none matches; see the output above".to_owned()] })
+    let mut command = tests(&workspace, &[workspace.find(name)?])?;
+    // Several crates may be tested at once.
+    let folder = workspace.target_directory.join(format!("quick/report-{}", std::process::id()));
+    fs::create_dir_all(&folder).map_err(Error::file(&folder))?;
+    let (settings, report) = (folder.join("nextest.toml"), folder.join("junit.xml"));
+    fs::write(&settings, nextest::settings_for_report("default", &report)).map_err(Error::file(&settings))?;
+    command.arg(format!("--tool-config-file=xtask:{}", settings.display()));
+
+    let has_passed = cargo::succeeds(command.args(filters))?;
+    let cases = if has_passed || report.exists() { nextest::read_report(&report)? } else { Vec::new() };
+    fs::remove_dir_all(&folder).map_err(Error::file(&folder))?;
+    Ok((has_passed, cases))
 }
 
 /// A command that runs the tests of these crates.

@@ -17,7 +17,7 @@ use crate::args::Args;
 use crate::error::Error;
 use crate::step::{Report, Step};
 use crate::workspace::Workspace;
-use crate::{cargo, check, doc_examples, quick, snapshot};
+use crate::{cargo, check, doc_examples, nextest, quick, snapshot};
 use build::Built;
 use progress::Progress;
 use verdict::Strictness;
@@ -87,7 +87,7 @@ pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
         Some(_) if options != Options::DEFAULT => {
             return Err(args.usage("--all, --quick and --strict are for the whole suite, not for a crate".to_owned()));
         }
-        Some((name, filters)) => report.run(&[Step::new("tests", name, || quick::test(name, filters))]),
+        Some((name, filters)) => run_crate(name, filters, &mut report),
         None => {
             let _snapshot = snapshot::enter()?;
             let workspace = Workspace::read()?;
@@ -95,6 +95,17 @@ pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
         }
     }
     Ok(report.finish())
+}
+
+fn run_crate(name: &str, filters: &[String], report: &mut Report) {
+    let not_run = OnceLock::new();
+    report.run(&[Step::new("tests", name, || {
+        let (has_passed, cases) = quick::test(name, filters)?;
+        not_run.get_or_init(|| nextest::not_run(&cases));
+        let failure = (!has_passed).then(|| "a test failed, or none matches; see the output above".to_owned());
+        Ok(Vec::from_iter(failure))
+    })]);
+    report.add_notes(not_run.into_inner().unwrap_or_default());
 }
 
 fn run_everything(workspace: &Workspace, options: Options, progress: &Progress, report: &mut Report) {

@@ -15,6 +15,8 @@ const LOADS: [&str; 6] = [
     "tests/week/",
     "tests/cluster/chaos/clients.rs",
 ];
+/// The folders in which the scripts run pytest.
+const PYTEST_FOLDERS: [&str; 4] = ["deploy/tests/", "ingest/scoring/python/tests/", "sdk/python/tests/", "sdk/tests/"];
 /// Has the one polling loop and the one deadline in Rust.
 const EVENTUALLY: &str = "tests/src/eventually.rs";
 /// Begins the one polling loop of a shell script.
@@ -60,7 +62,8 @@ fn waits_for_time(file: &TextFile) -> Vec<(usize, &'static str)> {
             continue;
         }
         if has_pause(line) && !has_marker(NOTHING_HAPPENS) {
-            findings.push((n, "a test waits for a time; wait for a state with `eventually`, or use `throughout`"));
+            findings
+                .push((n, "a test waits for a time; wait for a state as in tests/README.md or docs/internals/web.md"));
         } else if DEADLINES.iter().any(|deadline| line.contains(deadline)) && !has_marker(NO_DEADLINE) {
             findings.push((n, "a test has a deadline of its own; use `eventually`"));
         }
@@ -97,14 +100,35 @@ fn switched_off(file: &TextFile) -> Vec<(usize, &'static str)> {
 
 /// The test runners find their files by name and folder, and say nothing about others.
 fn misnamed(file: &TextFile) -> Option<(usize, &'static str)> {
-    if file.path.ends_with(".py") && !is_named_for_pytest(file) {
-        let first_test = file.text.lines().position(|line| line.starts_with("def test_"))?;
-        return Some((first_test, "pytest runs this only if the file's name begins with `test_`"));
+    if file.path.ends_with(".py") {
+        return hidden_from_pytest(file);
     }
     let is_at = |folder, ending| file.path.starts_with(folder) && file.path.ends_with(ending);
     let is_run = is_at("web/tests/", ".spec.ts") || is_at("web/src/", ".test.ts");
     let what = "nothing runs this file; tests are web/tests/*.spec.ts, web/src/**/*.test.ts, or in sdk/tests";
     (is_named_like_a_web_test(file) && !is_run).then_some((0, what))
+}
+
+fn hidden_from_pytest(file: &TextFile) -> Option<(usize, &'static str)> {
+    let is_test = |line: &str| line.trim_start().trim_start_matches("async ").starts_with("def test_");
+    let is_collected = is_named_for_pytest(file) && PYTEST_FOLDERS.iter().any(|folder| file.path.starts_with(folder));
+    let mut is_in_other_class = false;
+    for (n, line) in file.text.lines().enumerate() {
+        let is_at_top_level = line.starts_with(char::is_alphabetic);
+        if is_at_top_level {
+            is_in_other_class = line.starts_with("class ") && !line.starts_with("class Test");
+        }
+        if is_test(line) && is_in_other_class {
+            return Some((n, "pytest runs this only if the name of its class begins with `Test`"));
+        }
+        if is_test(line) && is_at_top_level && !is_collected {
+            return Some((
+                n,
+                "nothing runs this; tests are in files named `test_*.py`, in a folder that a script tests",
+            ));
+        }
+    }
+    None
 }
 
 fn is_named_for_pytest(file: &TextFile) -> bool {
@@ -185,6 +209,9 @@ mod tests {
             assert_eq!(found(path, ""), 1, "{path}");
         }
         assert_eq!(found("sdk/python/tests/tests_a.py", "def test_a():"), 1);
+        assert_eq!(found("tests/week/test_a.py", "def test_a():"), 1);
+        assert_eq!(found("sdk/python/tests/test_a.py", "class TimeTests:\n    def test_a(self):"), 1);
+        assert_eq!(found("sdk/python/tests/test_a.py", "class TestTime:\n    def test_a(self):"), 0);
         assert_eq!(found("sdk/python/tests/support.py", "def helper():"), 0);
     }
 

@@ -141,7 +141,7 @@ fn has_real_processes(id: &TestId, groups: &[&Group]) -> bool {
 /// Returns settings for nextest that name the report and put the long tests of earlier runs first.
 fn settings_of_run(report: &Path, durations: &Durations) -> String {
     let quoted = |text: &str| serde_json::Value::from(text).to_string();
-    let mut settings = format!("[profile.suite.junit]\npath = {}\n", quoted(&report.to_string_lossy()));
+    let mut settings = nextest::settings_for_report("suite", report);
     let mut add = |filter: &str, priority: f64| {
         settings += &format!("[[profile.suite.overrides]]\nfilter = {}\npriority = {priority:.0}\n", quoted(filter));
     };

@@ -1,7 +1,5 @@
 //! Decides which groups of tests run, runs them, and remembers those that passed.
 
-use std::collections::BTreeSet;
-
 use blake3::Hash;
 
 use super::build::{ALL_TESTS, Built};
@@ -70,12 +68,12 @@ pub(super) fn run(
     let second = if first.is_complete { pool.second_attempt(&first)? } else { Vec::new() };
     let mut verdict = verdict::judge(&first.cases, &second, options.strictness);
     if !first.is_complete {
-        verdict.failures.push("nextest has not run all tests; see its output above".to_owned());
+        verdict.failures.push("the run was interrupted, and the tests that were running count as failed".to_owned());
     }
     if let Some(group) = changed {
         verdict.failures.push(format!("the inputs of {} changed during the run; run the tests again", group.name()));
     }
-    verdict.summary = [slowest(&first.cases), notes, reasons_for_skipping(&first.cases), verdict.summary].concat();
+    verdict.summary = [slowest(&first.cases), notes, nextest::not_run(&first.cases), verdict.summary].concat();
     Ok(verdict)
 }
 
@@ -137,11 +135,6 @@ fn describe(groups: &[&Group], all_tests: &[TestId]) -> String {
         names.push(format!("{} test programs of crates", others.len()));
     }
     format!("{} tests in {}", tests_of(groups, all_tests).len(), names.join(", "))
-}
-
-fn reasons_for_skipping(cases: &[TestCase]) -> Vec<String> {
-    let reasons: BTreeSet<&String> = cases.iter().flat_map(|case| &case.reasons_for_skipping).collect();
-    reasons.iter().map(|reason| format!("not run: some tests, because {reason}")).collect()
 }
 
 fn slowest(cases: &[TestCase]) -> Vec<String> {
