@@ -62,7 +62,8 @@ pub(crate) fn test(name: &str, filters: &[String]) -> Result<(bool, Vec<TestCase
     command.arg(format!("--tool-config-file=xtask:{}", settings.display()));
 
     let has_passed = cargo::succeeds(command.args(filters))?;
-    let cases = if has_passed || report.exists() { nextest::read_report(&report)? } else { Vec::new() };
+    let has_report = has_passed || report.try_exists().map_err(Error::file(&report))?;
+    let cases = if has_report { nextest::read_report(&report)? } else { Vec::new() };
     fs::remove_dir_all(&folder).map_err(Error::file(&folder))?;
     Ok((has_passed, cases))
 }
