@@ -17,10 +17,10 @@ use_program() {
 # Fails unless web/dist is the build of the sources. It builds elsewhere, because cargo may be reading web/dist.
 dist_is_fresh() (
     cd "$here/../web" || exit
-    scratch="$(mktemp -d)"
-    trap 'rm -rf "$scratch"' EXIT
-    VIGIL_UI_OUT="$scratch/dist" npm run --silent build >"$scratch/log" 2>&1 || fail "the build failed: $(cat "$scratch/log")"
-    diff -rq "$scratch/dist" dist >&2 || fail "web/dist is stale: run \`npm run build\` in web/ and commit the result"
+    built="$(mktemp -d)"
+    trap 'rm -rf "$built"' EXIT
+    VIGIL_UI_OUT="$built/dist" npm run --silent build >"$built/log" 2>&1 || fail "the build failed: $(cat "$built/log")"
+    diff -rq "$built/dist" dist >&2 || fail "web/dist is stale: run \`npm run build\` in web/ and commit the result"
 )
 
 # Sets VIGIL_MODEL_RUNNER to the absolute path of the runner to test. Scripts share its build, and cargo makes them take turns.
