@@ -14,6 +14,7 @@ mod events;
 mod heap;
 mod lifecycle;
 pub mod mutants;
+mod paging;
 mod plan;
 mod process;
 mod random;
@@ -38,6 +39,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 pub use checkers::Violation;
 pub use cluster::stats::ClusterStats;
 pub use error::{SimError, number};
+pub use paging::PagingStats;
 pub use stats::Stats;
 
 use cluster::Cluster;
@@ -55,11 +57,13 @@ pub enum World {
     Placement,
     /// Such a cluster with incidents, notifications, workflows, a forwarder and stolen keys.
     Combined,
+    /// Rules, incidents and notifications over weeks of edits, judged by a model of the manual.
+    Paging,
 }
 
 impl World {
     /// All worlds.
-    pub const ALL: [World; 4] = [World::Alone, World::Cluster, World::Placement, World::Combined];
+    pub const ALL: [World; 5] = [World::Alone, World::Cluster, World::Placement, World::Combined, World::Paging];
 
     /// Returns the name used on the command line.
     pub fn name(self) -> &'static str {
@@ -68,6 +72,7 @@ impl World {
             World::Cluster => "cluster",
             World::Placement => "placement",
             World::Combined => "combined",
+            World::Paging => "paging",
         }
     }
 }
@@ -85,6 +90,8 @@ pub enum WorldStats {
     Alone(Stats),
     /// Statistics of a cluster.
     Cluster(Box<ClusterStats>),
+    /// Statistics of a history of incidents.
+    Paging(PagingStats),
 }
 
 impl fmt::Display for WorldStats {
@@ -92,13 +99,15 @@ impl fmt::Display for WorldStats {
         match self {
             WorldStats::Alone(stats) => stats.fmt(f),
             WorldStats::Cluster(stats) => stats.fmt(f),
+            WorldStats::Paging(stats) => stats.fmt(f),
         }
     }
 }
 
 /// Statistics summed over many seeds.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Sums {
+    paging: PagingStats,
     alone: Stats,
     cluster: ClusterStats,
 }
@@ -108,6 +117,7 @@ impl Sums {
         match stats {
             WorldStats::Alone(stats) => self.alone.add(stats),
             WorldStats::Cluster(stats) => self.cluster.add(stats),
+            WorldStats::Paging(stats) => self.paging.add(stats),
         }
     }
 
@@ -117,6 +127,9 @@ impl Sums {
         }
         if self.cluster != ClusterStats::default() {
             print_line(&format!("cluster: {}", self.cluster));
+        }
+        if self.paging != PagingStats::default() {
+            print_line(&format!("paging: {}", self.paging));
         }
     }
 }
@@ -144,6 +157,7 @@ pub fn run(world: World, seed: u64, tracing: Tracing) -> Outcome {
         World::Cluster | World::Placement | World::Combined => {
             Cluster::new(world, seed, trace).run().map(|stats| WorldStats::Cluster(Box::new(stats)))
         }
+        World::Paging => paging::run(seed, None, trace).map(WorldStats::Paging),
     };
     watched(world, seed, tracing, play)
 }
@@ -182,7 +196,9 @@ mod tests {
             for seed in [3, 11, 27] {
                 let once = run(world, seed, Tracing::Recorded);
                 let again = run(world, seed, Tracing::Recorded);
-                assert!(once.trace_lines > 100, "seed {seed} does something in the world {world}");
+                // The trace of that world has only what people do and see.
+                let least = if world == World::Paging { 20 } else { 100 };
+                assert!(once.trace_lines > least, "seed {seed} does something in the world {world}");
                 assert_eq!(once.trace_hash, again.trace_hash, "seed {seed} {world}");
                 assert_eq!(once.result, again.result, "seed {seed} {world}");
             }
@@ -196,7 +212,7 @@ mod tests {
         for seed in 0..80 {
             match run(World::Cluster, seed, Tracing::Off).result.expect("the promises hold") {
                 WorldStats::Cluster(stats) => sum.add(&stats),
-                WorldStats::Alone(_) => unreachable!("that is the other world"),
+                _ => unreachable!("that is another world"),
             }
         }
         let met = [
@@ -212,7 +228,7 @@ mod tests {
         for seed in 1..=12 {
             match run(World::Alone, seed, Tracing::Off).result.expect("the promises hold") {
                 WorldStats::Alone(stats) => sum.add(&stats),
-                WorldStats::Cluster(_) => unreachable!("that is the other world"),
+                _ => unreachable!("that is another world"),
             }
         }
         let met = [sum.crashes, sum.power_losses, sum.stops, sum.failed_writes, sum.refused, sum.unknown, sum.resumed];

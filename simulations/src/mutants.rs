@@ -53,7 +53,7 @@ pub enum Mutant {
     UnaskedHolders,
     /// Dropped bodies that a member is assigned again are not fetched again.
     NeverReopened,
-    /// An event that is not on this disk gives its incident no labels.
+    /// Labels are not recorded, and an event that is not on this disk gives none.
     LocalLabels,
     /// Silences do not reach the notifier.
     IgnoredSilences,
@@ -73,11 +73,25 @@ pub enum Mutant {
     HastyPosition,
     /// Forwarders do not ask each other.
     LoneForwarders,
+    /// The registrar is not told that a rule has changed.
+    UnnoticedEdits,
+    /// An edited rule starts without the counts of its earlier version.
+    ForgottenHosts,
+    /// Nobody asks how late the events of an episode have come.
+    IgnoredDelays,
+    /// An incident takes its labels from its first event alone.
+    FirstHostOnly,
+    /// Labels are not written, and so last only as long as their events.
+    UnrecordedLabels,
+    /// A start does not read the recorded incidents.
+    ForgottenIncidents,
+    /// A start does not read who has been notified.
+    ForgottenRecipients,
 }
 
 impl Mutant {
     /// All mutants.
-    pub const ALL: [Mutant; 33] = [
+    pub const ALL: [Mutant; 40] = [
         Mutant::ReportBeforeSync,
         Mutant::NoSync,
         Mutant::AnyBody,
@@ -111,6 +125,13 @@ impl Mutant {
         Mutant::LocalForwarder,
         Mutant::HastyPosition,
         Mutant::LoneForwarders,
+        Mutant::UnnoticedEdits,
+        Mutant::ForgottenHosts,
+        Mutant::IgnoredDelays,
+        Mutant::FirstHostOnly,
+        Mutant::UnrecordedLabels,
+        Mutant::ForgottenIncidents,
+        Mutant::ForgottenRecipients,
     ];
 
     /// Returns the world in which the bug matters.
@@ -127,6 +148,13 @@ impl Mutant {
             | Mutant::LocalForwarder
             | Mutant::HastyPosition
             | Mutant::LoneForwarders => World::Combined,
+            Mutant::UnnoticedEdits
+            | Mutant::ForgottenHosts
+            | Mutant::IgnoredDelays
+            | Mutant::FirstHostOnly
+            | Mutant::UnrecordedLabels
+            | Mutant::ForgottenIncidents
+            | Mutant::ForgottenRecipients => World::Paging,
             _ => World::Cluster,
         }
     }
@@ -157,6 +185,9 @@ pub fn run_all(seeds: u64, names: &[String]) -> Result<bool, SimError> {
 /// Returns the seed and the invariant, if the mutant violates one in this seed.
 fn broken(mutant: Mutant, seed: u64) -> Option<(u64, &'static str)> {
     let play = |trace: &mut Trace| {
+        if mutant.world() == World::Paging {
+            return crate::paging::run(seed, Some(mutant), trace).map(WorldStats::Paging);
+        }
         let mut cluster = Cluster::new(mutant.world(), seed, trace);
         cluster.mutant = Some(mutant);
         cluster.run().map(|stats| WorldStats::Cluster(Box::new(stats)))

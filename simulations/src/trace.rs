@@ -32,12 +32,20 @@ impl Trace {
     }
 
     pub(crate) fn line(&mut self, at_ns: u64, text: fmt::Arguments<'_>) {
-        if self.tracing == Tracing::Off {
+        self.untimed_line(format_args!("{:>10.3} ms  {text}", at_ns as f64 / 1e6));
+    }
+
+    pub(crate) fn is_on(&self) -> bool {
+        self.tracing != Tracing::Off
+    }
+
+    pub(crate) fn untimed_line(&mut self, text: fmt::Arguments<'_>) {
+        if !self.is_on() {
             return;
         }
         let mut line = if self.last.len() == KEPT { self.last.pop_front() } else { None }.unwrap_or_default();
         line.clear();
-        write!(line, "{:>10.3} ms  {text}", at_ns as f64 / 1e6).expect("text is written to memory");
+        line.write_fmt(text).expect("text is written to memory");
         for byte in line.bytes().chain([b'\n']) {
             self.hash = (self.hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
         }

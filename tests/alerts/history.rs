@@ -57,7 +57,7 @@ fn restart(site: &mut Site) {
 }
 
 #[test]
-fn incidents_of_weeks_ago_survive_a_restart_and_reach_a_new_member() {
+fn incidents_of_months_ago_survive_a_restart_and_reach_a_new_member() {
     let clock = TestClock::start();
     let mut cluster = Cluster::with_clock(&clock, &[("a", "")]);
     let site = &mut cluster.sites[0];
@@ -68,22 +68,20 @@ fn incidents_of_weeks_ago_survive_a_restart_and_reach_a_new_member() {
     restart(site);
     clock.advance(HOUR);
     site.hurry("the host is silent", |site| rules_with_incidents(site) == ["silent", "tries"]);
-    // Only that shows a later process that the silence was an incident.
-    let silence = get(site, "/v1/incidents?rule=silent")["incidents"][0]["id"].as_str().map(str::to_owned);
-    let (status, _) =
-        site.post(&format!("/v1/incidents/{}", silence.expect("it has an id")), r#"{"decision": "resolve"}"#);
-    assert_eq!(status, 200);
     let expected = incidents(site);
 
     clock.advance(20 * DAY);
     restart(site);
     site.wait_equal(expected.clone(), incidents);
     cluster.join_with_settings("b", "");
-    cluster.sites[1].wait_equal(expected, incidents);
+    cluster.sites[1].wait_equal(expected.clone(), incidents);
 
-    clock.advance(11 * DAY);
-    restart(&mut cluster.sites[0]);
-    assert_eq!(incidents(&cluster.sites[0]), BTreeMap::new());
+    // Each start reads only the last thirty days, and the older records that the one before has listed.
+    for _ in 0..2 {
+        clock.advance(25 * DAY);
+        restart(&mut cluster.sites[0]);
+        cluster.sites[0].wait_equal(expected.clone(), incidents);
+    }
 }
 
 #[test]
@@ -121,18 +119,18 @@ fn a_lower_threshold_does_not_apply_to_earlier_weeks() {
 }
 
 #[test]
-fn a_recalled_rule_remembers_what_came_before_the_thirty_days() {
+fn events_just_before_days_of_downtime_raise_their_incidents_afterwards() {
     let clock = TestClock::start();
     let mut cluster = Cluster::with_clock(&clock, &[("a", "")]);
     let site = &mut cluster.sites[0];
     activate(site, &[RULE, NEW_USER]);
     raise_an_incident(site, &clock);
-    for (user, days_to_next) in [("ada", 5), ("ben", 9), ("ben", 1), ("ada", 1), ("cleo", 12), ("cleo", 12)] {
+    // Ada comes while the rule is learning.
+    for (user, expected) in [("ada", &["tries"][..]), ("ben", &["new-user", "tries"])] {
         send(site, "login", user, clock.now());
         site.stop();
-        clock.advance(days_to_next * DAY);
+        clock.advance(9 * DAY);
         site.start();
+        site.hurry("the new user is listed", |site| rules_with_incidents(site) == expected);
     }
-    // Ben was new 35 days ago. Within the last 30, only Cleo was.
-    site.wait_equal(vec!["new-user".to_owned()], rules_with_incidents);
 }

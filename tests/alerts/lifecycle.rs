@@ -172,7 +172,8 @@ impl World {
         Timestamp(0).plus(self.clock.now())
     }
 
-    fn tick(&self) {
+    /// Lets the service say how it is.
+    fn report(&self) {
         for (site, instance) in self.cluster.running().zip(["a", "b"]) {
             let errors = if instance == "a" && self.broken_since.is_some() { 100.0 } else { 0.0 };
             site.client()
@@ -182,6 +183,10 @@ impl World {
             self.cluster.sites[0].client().ingest(r#"{"message": "boom"}"#);
             self.send_alert(self.now().plus_millis(600_000));
         }
+    }
+
+    fn tick(&self) {
+        self.report();
         let before: Vec<Progress> = self.cluster.running().map(Progress::of).collect();
         self.clock.advance(TICK);
         for (site, before) in self.cluster.running().zip(before) {
@@ -254,6 +259,12 @@ impl World {
                 let reason = "a cut and its end take real time to notice, and the service must go on reporting";
                 self.unsettled = Some(unsettled(reason));
                 self.proxies.iter().for_each(|proxy| proxy.cut(is_cut));
+                // Until then, the second site takes the first for silent, so the clock must not run ahead.
+                self.cluster.sites[1].wait("the cut is noticed", |site| {
+                    self.report();
+                    let peer = site.peer("a").unwrap_or_default();
+                    !is_cut || (peer["state"] == "offline" && !peer.to_string().contains("although it is connected"))
+                });
             }
             Silence => {
                 let silence = json!({"tests": ["rule=~\".+\""], "until": "now+1d", "comment": "planned"});

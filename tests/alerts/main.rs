@@ -6,6 +6,7 @@ mod assets;
 mod busy_detection;
 mod channels;
 mod checks;
+mod edits;
 mod escalation;
 mod executor;
 mod explain;

@@ -54,19 +54,21 @@ fn the_report_ranks_errors_rules_services_and_pages_and_reaches_a_receiver() {
 }
 
 #[test]
-fn a_report_says_that_it_lacks_the_pages_of_a_changed_rule() {
+fn a_report_still_counts_the_pages_of_a_changed_rule() {
     let receiver = Receiver::start();
     let (_place, mut cluster) = receiver.watched(1, &[RULE]);
     let site = &mut cluster.sites[0];
     tries(site, "web-1", 3);
     site.wait("the page is recorded", |site| is_notified(site, "web-1"));
-    assert_eq!(get(site, "/v1/oncall/report")["warnings"], json!([]));
+    let counts =
+        |site: &vigil_tests::Site| ["warnings", "total"].map(|name| get(site, "/v1/oncall/report")[name].take());
+    let before = counts(site);
+    assert_eq!(before[0], json!([]));
+    assert_eq!(before[1]["pages"], 1, "{before:?}");
 
     let raised = RULE.replace("count >= 3", "count >= 5");
     site.post("/v1/rules", &json!({"rules": [{"text": raised}], "activate": true}).to_string());
     site.stop();
     site.start();
-    site.wait("it warns", |site| {
-        get(site, "/v1/oncall/report")["warnings"].to_string().contains("some pages are not counted")
-    });
+    assert_eq!(counts(site), before);
 }

@@ -110,8 +110,11 @@ fn what_a_restricted_member_writes_as_if_it_were_full_changes_nothing() {
     });
     hub.wait_equal("acknowledged", |site| state(site, "decoy"));
     tries(hub, "office", 3);
-    // The incident is now shared: it has the hub's labels, and is neither acknowledged nor silenced.
-    hub.wait_equal("open", |site| state(site, "office"));
+    // The incident is now shared, and is neither acknowledged nor silenced.
+    hub.wait_equal(json!([["decoy", "office"], "open"]), |site| {
+        let shared = &get(site, "/v1/incidents?label=host=office")["incidents"][0];
+        json!([shared["hosts"], shared["state"]])
+    });
     assert_eq!(get(hub, "/v1/silences")["silences"], json!([]));
     assert_eq!(get(hub, "/v1/tokens")["tokens"], json!([]));
     assert_eq!(hub.client().count("evidence"), 1);

@@ -101,3 +101,42 @@ fn a_second_restart_does_not_end_the_wait_for_the_senders() {
     assert_eq!(incident(site, "web-1"), None);
     site.hurry("the silence is reported after the grace period", |site| incident(site, "web-1").is_some());
 }
+
+#[test]
+fn the_downtime_of_a_node_is_not_taken_for_silence_if_its_senders_do_not_buffer() {
+    let silent = "title: T\nid: silent\nquery: heartbeat\ngroup-by: host\nwindow: 1m\ngrace: 2m\nwhen: count < 1\n";
+    let clock = TestClock::start();
+    let mut cluster = Cluster::with_clock(&clock, &[("a", "")]);
+    let site = &mut cluster.sites[0];
+    site.post("/v1/rules", &json!({"rules": [{"text": silent}, {"text": RULE}], "activate": true}).to_string());
+    raise_an_incident(site, "web-2");
+    send(site, "heartbeat", clock.now().as_millis() as i64);
+    site.stop();
+    clock.advance(Duration::from_secs(10 * 60));
+    site.start();
+    for _ in 0..10 {
+        send(site, "heartbeat", clock.now().as_millis() as i64);
+        settle();
+        clock.advance(Duration::from_secs(30));
+    }
+    raise_an_incident(site, "web-3");
+    assert_eq!(incident(site, "web-1"), None);
+}
+
+#[test]
+fn a_threshold_that_only_both_sides_of_a_partition_reach_is_notified_when_they_meet() {
+    let (clock, receiver) = (TestClock::start(), Receiver::start());
+    let settings = receiver.settings().to_string();
+    let mut cluster = Cluster::with_clock(&clock, &[("a", &settings), ("b", &settings)]);
+    cluster.sites[0].post("/v1/rules", &json!({"rules": [{"text": RULE}], "activate": true}).to_string());
+    raise_an_incident(&cluster.sites[1], "web-2");
+    let time = clock.now().as_millis() as i64;
+    cluster.each_alone(|place, site| {
+        (0..2).for_each(|_| send(site, "Failed password", time));
+        settle();
+        if place == 1 {
+            clock.advance(Duration::from_secs(2 * 3_600));
+        }
+    });
+    cluster.sites[0].hurry("it is notified", |_| !notifications_for(&receiver, "web-1").is_empty());
+}

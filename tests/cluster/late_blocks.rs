@@ -139,23 +139,25 @@ fn a_key_can_be_marked_as_stolen_after_its_removal() {
 }
 
 #[test]
-fn late_events_of_a_stolen_key_leave_no_incident() {
+fn late_events_of_a_stolen_key_leave_no_open_incident() {
     let rule = "id: busy\ntitle: Busy\nquery: host:c\nwindow: 1h\nwhen: count >= 1\n";
-    let has_incident = |site: &Site| {
+    let has_open_incident = |site: &Site| {
         let answer = site.client().get("/v1/incidents", &[("rule", "busy")]).expect("reachable").json();
-        answer["incidents"].as_array().map(|incidents| !incidents.is_empty())
+        answer["incidents"].as_array().map(|incidents| incidents.iter().any(|it| it["state"] != "resolved"))
     };
     let mut cluster = Cluster::start(3);
     let request = json!({"rules": [{"text": rule}], "activate": true});
     assert_eq!(cluster.sites[C].post("/v1/rules", &request.to_string()).0, 200);
     unseen_by_a(&mut cluster, |cluster| {
         cluster.sites[C].client().ingest("{\"host\": \"c\"}\n");
-        cluster.sites[B].wait("the incident opens", |site| has_incident(site) == Some(true));
+        cluster.sites[B].wait("the incident opens", |site| has_open_incident(site) == Some(true));
     });
     remove_c(&cluster, &["--stolen"]);
     cluster.sites[B].start();
     cluster.wait_in_step();
-    cluster.running().for_each(|site| site.wait("the incident is gone", |site| has_incident(site) == Some(false)));
+    cluster
+        .running()
+        .for_each(|site| site.wait("the incident has ended", |site| has_open_incident(site) == Some(false)));
 }
 
 #[test]

@@ -85,6 +85,8 @@ fn a_rule_that_cannot_match_is_named_when_it_is_saved_and_in_reports() {
     assert!(site.post("/v1/lint/documents/rules", &typed).1.to_string().contains("is a metric"));
     assert_eq!(store(site, &json!({"text": window_rule("rare", "status:500")}), true)["warnings"], json!([]));
     assert!(vigil(&["rules", "coverage", "--url", &site.node().url]).1.contains("3 of 4 active rules cannot fire"));
+    site.client().ingest(r#"{"message": "hello", "resource.service.name": "shop", "service.name": "shop"}"#);
+    assert_eq!(store(site, &json!({"text": window_rule("shop", "service:shop")}), true)["warnings"], json!([]));
 }
 
 const METRIC_RULES: &str = "groups:

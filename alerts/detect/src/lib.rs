@@ -10,6 +10,7 @@ pub mod limits;
 mod metric_file;
 mod missing_fields;
 mod path;
+mod provenance;
 mod read;
 mod rule;
 mod sigma;
@@ -28,6 +29,7 @@ pub use heading::{Heading, separate_rules};
 pub use metric_file::{MetricFile, MetricOutline};
 pub use missing_fields::{can_match, field_names};
 pub use path::Keys;
+pub use provenance::{Example, Provenance};
 pub use read::{RULE_TEXT_BYTES_MAX, Refused, RuleReader, read};
 pub use rule::{
     AnomalyTest, Baseline, Comparison, Condition, Correlate, Correlation, Figure, LogSource, Match, Rule, RuleKind,

@@ -41,7 +41,9 @@ pub const WINDOW_EVIDENCE_MAX: usize = 8;
 pub const WINDOW_VALUES_MAX: usize = 256;
 /// Windows that a rule looks back at.
 pub const WINDOW_LOOK_BACK_MAX: i64 = 10_000;
-/// Approximate bytes of partials kept for all rules, shared equally; beyond this, the oldest windows are evicted.
+/// Hosts of one group whose events are told apart. An incident with more is about hosts that it cannot name.
+pub const EXAMPLES_MAX: usize = 100;
+/// Approximate bytes of partials kept for all rules; beyond this, the largest rule loses its oldest windows.
 pub const WINDOW_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// Alias ids of an episode; if there are more, the first are kept.
 pub const EPISODE_ALIASES_MAX: usize = 1_000;
@@ -53,5 +55,3 @@ pub const EXPANDED_BYTES_MAX: usize = 2 * 1024 * 1024;
 pub const CORRELATION_DEPTH_MAX: usize = 32;
 /// Memory for the parsed YAML of all files of metric rules that are loaded together.
 pub const METRIC_FILES_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// Stored counts of one rule that are evaluated together when old ones have arrived.
-pub const BACKLOG_PARTIALS_MAX: usize = 500_000;

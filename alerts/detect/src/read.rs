@@ -123,6 +123,14 @@ impl RuleReader {
         fits
     }
 
+    /// Returns the name of the text that each rule so far is in, by its id.
+    pub fn texts_by_rule(&self) -> BTreeMap<String, String> {
+        let of_sigma = self.documents.iter().filter_map(|(text, document)| Some((document.id()?, text)));
+        let own = self.own.iter().map(|(text, _, rule)| (rule.id.as_str(), text));
+        // Of several rules with one id, the first is used.
+        of_sigma.chain(own).rev().map(|(id, text)| (id.to_owned(), text.clone())).collect()
+    }
+
     /// Returns the warnings so far: constructs that are valid but may be unintended.
     pub fn warnings(&self) -> &[Refused] {
         &self.warnings

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use vigil_lifecycle::Timing;
-use vigil_model::Severity;
-use vigil_query::Filter;
+use vigil_model::{GroupKey, Hash, Severity};
 /// A numeric comparison operator.
 pub use vigil_query::logql::NumberOperator as Comparison;
+use vigil_query::{Fields, Filter};
 
 use crate::Confidence;
 
@@ -217,6 +217,42 @@ impl Rule {
             }
             RuleKind::Correlation(_) => None,
         }
+    }
+
+    /// Returns the fields whose values all events of one of its incidents have in common.
+    pub fn group_by(&self) -> &[String] {
+        match &self.kind {
+            RuleKind::Match(_) => &[],
+            RuleKind::Correlation(correlation) => &correlation.group_by,
+            RuleKind::Window(window) => &window.group_by,
+        }
+    }
+
+    /// Whether each of its incidents is about one host.
+    pub fn is_per_host(&self) -> bool {
+        matches!(self.kind, RuleKind::Match(_)) || self.group_by().iter().any(|field| field == "host")
+    }
+
+    /// Returns the group that an event which the rule matches belongs to; `None` for a correlation, which matches none.
+    pub fn group_of(&self, event: &impl Fields) -> Option<GroupKey> {
+        match &self.kind {
+            RuleKind::Match(_) => Some(crate::finding::host(event)),
+            RuleKind::Window(window) => Some(crate::window::group_of(&window.group_by, event)),
+            RuleKind::Correlation(_) => None,
+        }
+    }
+
+    /// Hashes all that decides when its incidents open and end, which is more than what it matches.
+    pub fn definition(&self) -> [u8; 8] {
+        let rest = match &self.kind {
+            RuleKind::Match(Match { alone: false, .. }) => "only for correlations".to_owned(),
+            RuleKind::Window(Window { timing: Some(Timing { pending, keep_firing, flap_window }), .. }) => {
+                format!("{} {} {}", pending.as_millis(), keep_firing.as_millis(), flap_window.as_millis())
+            }
+            _ => return self.version,
+        };
+        let hash = Hash::of("vigil rule definition v1", &[&self.version, rest.as_bytes()].concat());
+        std::array::from_fn(|at| hash.0[at])
     }
 }
 

@@ -9,12 +9,14 @@
 //! A source only says whether its [`Condition`] holds at a time. While it cannot tell, the alert is unknown and stays
 //! where it is.
 
+mod missing_data;
 #[cfg(test)]
 mod tests;
 mod timing;
 
 use vigil_model::Timestamp;
 
+pub use self::missing_data::{Footing, Gap, Lack, Shortage};
 pub use self::timing::Timing;
 
 /// What a source observes.

@@ -22,7 +22,7 @@ impl Case {
     pub fn find_assets(&self, inventory: &Inventory) -> Vec<Affected> {
         // The alert of an uptime check has its address in an annotation.
         let target = self.alert.as_ref().and_then(|alert| alert.annotations.get_key_value("target"));
-        let pairs = self.labels.iter().chain(target);
+        let pairs = self.labels_by_host().flatten().chain(target);
         let mut assets = inventory.affected(pairs.map(|(name, value)| (name.as_str(), value.as_str())));
         for Affected { asset, label, .. } in named_by(&self.subjects, inventory) {
             if assets.len() < AFFECTED_MAX && assets.iter().all(|known| known.asset != asset) {
@@ -32,19 +32,19 @@ impl Case {
         assets
     }
 
-    /// Whether a test is about assets and it has none, perhaps because this node lacks a part of the inventory.
-    pub(crate) fn lacks_assets_for(&self, test: &LabelMatcher) -> bool {
-        let label = test.label.as_str();
-        [NAME, KIND, TAG, OWNER, CRITICALITY, INVOLVED].contains(&label)
-            && !self.labels.contains_key(label)
-            && own(&self.assets).next().is_none()
-            && !test.needs_label()
-    }
-
-    /// Whether it passes a test, by the labels that are shown with it.
+    /// Whether it passes a test, by the labels that are shown with it or with one of its hosts.
     pub fn shows(&self, test: &LabelMatcher) -> bool {
-        passes(test, &self.labels, &self.assets)
+        self.labels_by_host().any(|labels| passes(test, labels, &self.assets))
     }
+}
+
+/// Whether a test is about assets, would pass without any, and there are none.
+pub(crate) fn are_missing_for(test: &LabelMatcher, labels: &Labels, assets: &[Affected]) -> bool {
+    let label = test.label.as_str();
+    [NAME, KIND, TAG, OWNER, CRITICALITY, INVOLVED].contains(&label)
+        && !labels.contains_key(label)
+        && own(assets).next().is_none()
+        && !test.needs_label()
 }
 
 /// Returns the assets of an incident with these labels.

@@ -71,6 +71,10 @@ impl LabelMatcher {
         }
     }
 
+    pub(crate) fn is_negative(&self) -> bool {
+        matches!(self.relation, Relation::IsNot | Relation::Unlike(_))
+    }
+
     /// Whether the matcher rejects incidents that lack the label.
     pub fn needs_label(&self) -> bool {
         !self.passes_value("")

@@ -12,6 +12,7 @@ mod notice;
 mod notifier;
 pub mod people;
 pub mod postmortem;
+pub mod registrar;
 pub mod report;
 pub mod routing;
 mod settings;
@@ -22,8 +23,9 @@ pub use action::{
     Action, ActionError, ActionKey, ActionKind, Decision, Failure, FollowUp, NoticeRecord, NotifiedIncident, Recorded,
 };
 pub use incidents::{
-    Acknowledged, Case, Ending, Incident, IncidentTimeouts, Incidents, Labelling, LastNotified, MemberProblem,
-    OWN_LABELS, REFUSED_RULE, Resolved, SiteIncidents, State, TimelineEntry,
+    Acknowledged, Case, EXCERPT_ACTION, End, EndReason, Ending, Entry, Excerpt, Filing, HOST, Host, Incident,
+    Incidents, LastNotified, MemberProblem, OWN_LABELS, REFUSED_RULE, Resolved, RuleVersion, SiteIncidents, State,
+    TimelineEntry,
 };
 pub use label_matcher::{LabelMatcher, LabelMatcherError, Labels};
 pub use notice::{Notice, Status, belated};
@@ -33,4 +35,4 @@ pub use notifier::{
     WithheldReason,
 };
 pub use settings::{Destination, GroupBy, Inhibition, Period, Receiver, Route, Settings, Times};
-pub use silence::{Signature, Silence, SilenceError, SilenceState, Silences};
+pub use silence::{ActiveSilence, Signature, Silence, SilenceError, SilenceState, Silences};

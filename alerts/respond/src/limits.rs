@@ -1,9 +1,23 @@
 //! Limits of incidents, silences and notifications.
 
-/// Days for which an incident and its actions stay in memory after their last activity. They remain in the logs.
-pub const INCIDENT_DAYS_MAX: i64 = 30;
-/// Incidents in memory; beyond this, those with the oldest evidence are evicted.
+use vigil_model::Timestamp;
+
+/// Days for which attempts to notify and the reports about alerts are remembered, and the end of an incident is told.
+pub const RECENT_DAYS: i64 = 30;
+/// Ongoing incidents in memory, and as many past ones. Beyond either, the rule with the most loses its oldest.
 pub const INCIDENTS_MAX: usize = 20_000;
+/// Pairs of a rule and a group for which a node remembers that it has dropped incidents.
+pub const DROPPED_LINES_MAX: usize = 200_000;
+/// Further names of one incident.
+pub const INCIDENT_ALIASES_MAX: usize = 1_000;
+/// Hosts that one incident tells apart. With more, only a silence that does not ask for hosts covers it.
+pub const INCIDENT_HOSTS_MAX: usize = 100;
+/// Nodes that the record of an incident names.
+pub const INCIDENT_NODES_MAX: usize = 1_000;
+/// Bytes of the title or description in that record; the rest is cut off.
+pub const INCIDENT_TEXT_BYTES_MAX: usize = 64 * 1024;
+/// Episodes that wait to be recorded, or are kept because they may change; beyond this, only the former are.
+pub const PROPOSALS_MAX: usize = 100_000;
 /// Actions in memory; beyond this, the oldest are evicted.
 pub const ACTIONS_MAX: usize = 200_000;
 /// Days from the creation of a silence to its end.
@@ -50,7 +64,7 @@ pub const ALERT_RULE_BYTES_MAX: usize = 512;
 pub const ALERT_PAIRS_MAX: usize = 128;
 /// Bytes of the value of a label or annotation of an alert; the rest is cut off.
 pub const ALERT_TEXT_BYTES_MAX: usize = 4_096;
-/// Milliseconds for which a node waits for the labels of an alert before it notifies without them.
+/// Milliseconds for which a node waits for the labels of an alert before it opens its incident without them.
 pub const ALERT_LABELS_WAIT_MS_MAX: i64 = 10 * 60_000;
 /// The same for the incident of a rule about events, whose title and severity are known without them.
 pub const RULE_LABELS_WAIT_MS_MAX: i64 = 60_000;
@@ -71,6 +85,8 @@ pub const NOTICE_TITLE_CHARACTERS_MAX: usize = 250;
 pub const NOTICE_TEXT_CHARACTERS_MAX: usize = 10_000;
 /// Characters of a rule's description in the default notification text.
 pub const NOTICE_DESCRIPTION_CHARACTERS_MAX: usize = 1_200;
+/// Bytes of the line that a notification quotes; the rest is cut off.
+pub const NOTICE_LINE_BYTES_MAX: usize = 500;
 /// Characters of a label in the default notification text.
 pub const NOTICE_LABEL_SHOWN_CHARACTERS_MAX: usize = 200;
 /// Characters of all labels in the default notification text.
@@ -112,3 +128,8 @@ pub const SITE_ACTIONS_MAX: usize = 5_000;
 pub const STORED_SECRETS_MAX: usize = 1_000;
 /// The size of one of them. It is less than the line that `vigil secrets set` reads, so a truncated one is refused.
 pub const STORED_SECRET_BYTES_MAX: usize = 4_000;
+
+/// Returns the beginning of the last [`RECENT_DAYS`].
+pub fn recent_since(now: Timestamp) -> Timestamp {
+    Timestamp(now.0.saturating_sub(RECENT_DAYS * Timestamp::DAY))
+}

@@ -7,6 +7,7 @@ use vigil_assets::Asset;
 use vigil_model::{EventId, IncidentId, NodeId, Severity, Timestamp};
 
 use crate::channel::RecipientKey;
+use crate::incidents::EndReason;
 
 /// One notification, the same whichever node sends it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -19,6 +20,8 @@ pub struct Notice {
     /// The incidents, at least one, most severe first.
     pub incidents: Vec<IncidentId>,
     pub status: Status,
+    /// Why they have ended, if they are resolved. Of several reasons, the one that is furthest from a recovery.
+    pub reason: Option<EndReason>,
     /// The highest severity among the incidents.
     pub severity: Severity,
     /// The rule's title, on one line.
@@ -41,6 +44,8 @@ pub struct Notice {
     pub count: u64,
     /// Some evidence of the first incident, earliest first.
     pub evidence: Vec<EventId>,
+    /// The message of one of those events, as it is stored. It is untrusted.
+    pub line: Option<String>,
     /// The users who have acknowledged or resolved it so far.
     pub acknowledged_by: Vec<String>,
     /// Nodes that were unreachable when this was evaluated.

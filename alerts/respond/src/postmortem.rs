@@ -20,6 +20,10 @@ pub struct Story<'a> {
     pub description: &'a str,
     pub severity: &'a str,
     pub state: &'a str,
+    /// Why it has ended, or empty.
+    pub reason: &'a str,
+    /// Empty unless it is about several.
+    pub hosts: &'a [String],
     pub labels: &'a BTreeMap<String, String>,
     pub events: u64,
     pub from: &'a str,
@@ -84,6 +88,8 @@ fn facts(story: &Story) -> Vec<(&'static str, String)> {
         ("Incident", story.id.to_owned()),
         ("Severity", story.severity.to_owned()),
         ("State", story.state.to_owned()),
+        ("Reason", story.reason.replace('_', " ")),
+        ("Hosts", story.hosts.join(", ")),
         ("Labels", labels.collect::<Vec<_>>().join(", ")),
         ("Events", format!("{}, from {span}", story.events)),
         ("First notified after", after(notified)),

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 
 use vigil_model::{EventId, Hash, SilenceId, Timestamp};
 
+use crate::incidents::Labelled;
 use crate::label_matcher::LabelMatcher;
 use crate::limits::{LABEL_TESTS_MAX, SILENCE_DAYS_MAX, SILENCES_MAX};
 use crate::{ActionKind, Case};
@@ -70,10 +71,25 @@ impl Silence {
         SilenceId(id)
     }
 
-    /// Whether it matches an incident.
-    pub fn covers(&self, case: &Case) -> bool {
-        self.tests.iter().all(|test| case.passes(test) && !case.lacks_assets_for(test))
+    /// Whether it matches an incident, or any of its hosts.
+    pub fn touches(&self, case: &Case) -> bool {
+        case.by_host().any(|host| self.covers(host))
     }
+
+    fn covers(&self, host: Labelled<'_>) -> bool {
+        self.tests.iter().all(|test| host.passes(test) && !host.lacks_assets_for(test))
+    }
+}
+
+/// A silence that is in effect, with its id and its end.
+pub type ActiveSilence<'s> = (SilenceId, Timestamp, &'s Silence);
+
+/// Returns the silences that together cover all hosts of a case, in ascending order, and when that ends.
+pub(crate) fn silencing(active: &[ActiveSilence<'_>], case: &Case) -> Option<(Vec<SilenceId>, Timestamp)> {
+    let silenced_until =
+        |host| active.iter().filter(|(_, _, silence)| silence.covers(host)).map(|(_, until, _)| *until).max();
+    let until = case.by_host().map(silenced_until).min()??;
+    Some((active.iter().filter(|(_, _, silence)| silence.touches(case)).map(|(id, _, _)| *id).collect(), until))
 }
 
 const DAY_MS: i64 = 86_400_000;
@@ -115,6 +131,14 @@ impl SilenceState {
         let (_, silence) = self.made.as_ref()?;
         let until = self.end.as_ref().map_or(silence.until, |(end, _)| silence.until.min(*end));
         (silence.from < until).then_some((silence.from, until))
+    }
+
+    /// Returns the times and ids of its records, whatever the clock shows, because it may be wrong. Those of an expired
+    /// silence omit its creation, which would revive it if the expiry were erased.
+    pub fn records(&self) -> impl Iterator<Item = (Timestamp, EventId)> {
+        let made = self.made.as_ref().filter(|_| self.expired.is_none()).map(|(signature, _)| signature);
+        let signatures = [made, self.end.as_ref().map(|(_, signature)| signature), self.expired.as_ref()];
+        signatures.into_iter().flatten().map(|signature| (signature.at, signature.record))
     }
 
     /// Whether it is in effect at `now`.
@@ -205,7 +229,7 @@ impl Silences {
     }
 
     /// Returns the silences in effect at `now`, with their ends.
-    pub fn active(&self, now: Timestamp) -> Vec<(SilenceId, Timestamp, &Silence)> {
+    pub fn active(&self, now: Timestamp) -> Vec<ActiveSilence<'_>> {
         let active = self.known.iter().filter(|(_, known)| known.is_active(now));
         active
             .filter_map(|(id, known)| {

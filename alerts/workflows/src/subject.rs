@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use vigil_model::{IncidentId, NodeId, Timestamp, Value};
 use vigil_query::Fields;
-use vigil_respond::{Drill, Ending, Incident, Labels, Notice, Notifier, State};
+use vigil_respond::{Drill, EndReason, Ending, Incident, Labels, Notice, Notifier, State};
 
 /// What the tag begins with that maps an asset to a member.
 const SITE_TAG: &str = "site:";
@@ -34,6 +34,8 @@ pub struct Subject {
     pub asset_sites: BTreeSet<String>,
     /// When the incident was last resolved or reopened, in milliseconds since 1970.
     pub last_resolved: Option<i64>,
+    /// Why the incident has ended, if it has.
+    pub reason: Option<String>,
     /// Whether the run only repeats the blocks of an earlier one.
     pub is_repetition: bool,
 }
@@ -77,6 +79,7 @@ impl Subject {
             from: Timestamp::from_millis(self.from),
             to: Timestamp::from_millis(self.to),
             count: self.count,
+            reason: self.reason.as_deref().and_then(EndReason::named),
             evidence: self.evidence.iter().filter_map(|id| id.parse().ok()).collect(),
             ..Notice::default()
         }
@@ -141,11 +144,9 @@ impl Sighting {
             State::Acknowledged(_) => (Attention::Acknowledged, Some(incident.changed)),
             State::Silenced { by, .. } => (Attention::Silenced, by.iter().all(runs_workflows).then_some(fresh)),
             State::Resolved(_) => (Attention::Resolved, Some(incident.changed)),
-            State::Quiet => (Attention::Resolved, Some(incident.fresh.plus_millis(settings.resolve_after))),
-            State::Withdrawn => (Attention::Resolved, None),
         };
         // Without its labels, an alert would pass the wrong conditions.
-        let can_start = !case.late && !case.lacks_labels() && !case.is_drill();
+        let can_start = !case.late && !case.lacks_labels && !case.is_drill();
         let events = if case.alert.is_some() || case.is_reported() { &[][..] } else { &episode.evidence };
         let tags = case.assets.iter().filter(|it| !it.is_related).flat_map(|it| &it.asset.tags);
         let subject = Subject {
@@ -162,6 +163,7 @@ impl Sighting {
             authors: events.iter().map(|event| event.log.node).chain(case.authors.iter().copied()).collect(),
             asset_sites: tags.filter_map(|tag| tag.strip_prefix(SITE_TAG)).map(str::to_owned).collect(),
             last_resolved: incident.restarted.map(Timestamp::millis),
+            reason: incident.end_reason().map(|reason| reason.name().to_owned()),
             is_repetition: false,
         };
         Sighting {
@@ -236,6 +238,7 @@ impl Fields for Facts<'_> {
             "rule" => Value::Str(&subject.rule),
             "severity" => Value::Str(&subject.severity),
             "state" => Value::Str(self.attention.name()),
+            "reason" if subject.reason.is_some() => Value::Str(subject.reason.as_ref()?),
             "count" => Value::Int(i64::try_from(subject.count).unwrap_or(i64::MAX)),
             _ => Value::Str(subject.labels.get(name.strip_prefix("labels.").unwrap_or(name))?),
         })

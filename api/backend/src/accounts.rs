@@ -166,7 +166,7 @@ pub struct UserStatus {
     pub grant: Option<GrantStatus>,
     /// Groups to which an administrator added the user.
     pub groups: Vec<String>,
-    /// Only in the response to a change of rights, if it may have reached another person than was meant.
+    /// Only in the response to a change that may have reached another person than was meant, or keeps pages from arriving.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
 }

@@ -102,11 +102,17 @@ pub struct IncidentStatus {
     /// How urgent it is.
     pub severity: SeverityName,
     pub state: IncidentState,
+    /// Why it is resolved; absent in any other state.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<EndReason>,
     /// The phase of its alert; absent if it is over, or its rule has no condition that can become clear.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub phase: Option<AlertPhase>,
     /// The labels that silences and routes match on.
     pub labels: BTreeMap<String, String>,
+    /// Its hosts, if it has events of several and therefore no label `host`; else absent.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<String>,
     /// Event time of the first evidence.
     pub from: String,
     /// Event time of the last evidence.
@@ -250,6 +256,8 @@ open_enum! {
         Acknowledged = "acknowledged",
         Unacknowledged = "unacknowledged",
         Resolved = "resolved",
+        /// It has ended without anybody's decision. `about` gives the reason.
+        Ended = "ended",
         Reopened = "reopened",
         Assigned = "assigned",
         Noted = "noted",
@@ -432,6 +440,20 @@ open_enum! {
         /// A window of a status page.
         Maintenance = "maintenance",
         QuietHours = "quiet_hours",
+    }
+}
+
+open_enum! {
+    /// Why an incident is resolved.
+    pub enum EndReason {
+        /// Its condition no longer holds, or its events have stopped.
+        Recovered = "recovered",
+        /// A person or a workflow has resolved it.
+        ByHand = "by_hand",
+        /// Its rule was edited, and does not raise it any more.
+        RuleChanged = "rule_changed",
+        /// Nothing evaluates its condition any more, which may still hold.
+        NoLongerWatched = "no_longer_watched",
     }
 }
 

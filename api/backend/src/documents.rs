@@ -159,6 +159,9 @@ pub struct DocumentDetails {
     pub text: String,
     /// In a conflict, the result if each of the other edits wins.
     pub alternatives: Vec<DocumentVersion>,
+    /// Only in the response to a change: the notifications that it keeps from arriving.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A version of a document.

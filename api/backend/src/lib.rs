@@ -96,8 +96,8 @@ pub use alert_requests::{
 };
 pub use alerts::{
     AlertBackend, AlertPhase, AnomalyChart, AnomalyWindow, CallbackRequest, CallbackResponse, CallbackService, Change,
-    DeliveryStatus, DestinationStatus, IncidentAlert, IncidentState, IncidentStatus, IncidentStory, MuteKind,
-    MuteStatus, NotificationFailure, NotificationStatus, RiskPart, RiskReasons, RiskStatus, SilenceState,
+    DeliveryStatus, DestinationStatus, EndReason, IncidentAlert, IncidentState, IncidentStatus, IncidentStory,
+    MuteKind, MuteStatus, NotificationFailure, NotificationStatus, RiskPart, RiskReasons, RiskStatus, SilenceState,
     SilenceStatus, TimelineEntryStatus, TimelineEvent,
 };
 pub use assets::{

@@ -81,6 +81,12 @@ pub struct RoutingProblem {
     pub message: String,
 }
 
+impl std::fmt::Display for RoutingProblem {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} `{}`: {}", self.kind, self.id, self.message)
+    }
+}
+
 /// How users are reached, without their addresses.
 #[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct ContactList {

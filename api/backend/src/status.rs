@@ -41,6 +41,9 @@ pub struct Status {
     pub settings_problem: Option<String>,
     /// Conditions that need an operator's attention, one sentence each.
     pub warnings: Vec<String>,
+    /// Better defaults that this installation does not have yet, one sentence each; absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub advice: Vec<String>,
     /// The problems that the node has found, each with its fix; absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<ProblemStatus>,

@@ -10,6 +10,7 @@ use vigil_crdt::control::{Role, Scope};
 use vigil_ingest::WriteFilter;
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::{FieldTest, Filter, ParseError, Permission};
+use vigil_respond::EXCERPT_ACTION;
 
 use crate::app::App;
 use crate::auth::session::USER_PREFIX;
@@ -53,6 +54,8 @@ pub(crate) fn permission(access: &Access, now: Timestamp) -> Result<Permission, 
         for field in FIELDS_WITH_COPIES {
             permission = permission.hiding(Class::Audit, field);
         }
+        let labels_of_incidents = Filter::field("event.action", FieldTest::Exact(EXCERPT_ACTION.to_owned()));
+        permission = permission.withholding(Class::Findings, labels_of_incidents);
     }
     if sees_hold_filters(access) {
         return Ok(permission);

@@ -22,6 +22,15 @@ pub const NOTIFICATIONS: Policy = Policy {
     ..PLAIN
 };
 
+/// Recording an incident, with the member that has its events first. Entries merge, so turns only keep the log short.
+pub const INCIDENTS: Policy = Policy {
+    turn: Turn::Fixed(2_000),
+    turns_max: 5,
+    unheard: Unheard::Ahead { once: 2_000, each: 0, max: 2_000 },
+    behind: Behind::DuringUnheard(60_000),
+    ..PLAIN
+};
+
 /// Telling people that their shift begins or ends, in the order of the notice.
 pub const HANDOVERS: Policy = Policy {
     unheard: Unheard::TimeIfAny(30_000),

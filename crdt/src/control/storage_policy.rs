@@ -42,6 +42,8 @@ pub struct StoragePolicy {
     pub offered: ClassSet,
     /// Whether it has, or may write, quarantine files: log events that are in no body, so that no other member has them.
     pub may_quarantine: bool,
+    /// The edition of the defaults that its data directory was created with; 0 up to release 0.2.
+    pub defaults: u32,
 }
 
 impl StoragePolicy {
@@ -116,6 +118,11 @@ impl Control {
     /// Returns what a node has declared. Nodes of earlier releases declare nothing.
     pub fn storage_policy(&self, node: &NodeId) -> Option<&StoragePolicy> {
         self.evidence().storage_policies.0.get(node).map(|declared| &declared.policy)
+    }
+
+    /// Returns the edition of the defaults that the cluster was founded with. Members that join later follow it.
+    pub fn defaults(&self) -> u32 {
+        self.founder().and_then(|founder| self.storage_policy(&founder)).map_or(0, |policy| policy.defaults)
     }
 
     /// Whether a legal hold, or a keep rule of `policy` or of a full member, may protect events of a class beyond their age.
@@ -294,6 +301,9 @@ pub(super) fn push_storage(fields: &mut RecordBuilder, version: u32, policy: &St
     if policy.may_quarantine {
         fields.push("control.may_quarantine", Value::Int(1));
     }
+    if policy.defaults > 0 {
+        fields.push("control.defaults", Value::Int(i64::from(policy.defaults)));
+    }
     if !policy.site.is_empty() {
         fields.push("control.site", Value::Str(&policy.site));
     }
@@ -326,6 +336,7 @@ pub(super) fn read_storage(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
         site: site.to_owned(),
         offered: class_set("control.offered")?,
         may_quarantine: optional("control.may_quarantine")? != 0,
+        defaults: optional("control.defaults")?,
     };
     Ok(Op::Storage { version: small("control.version")?, policy })
 }

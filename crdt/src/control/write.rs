@@ -36,7 +36,8 @@
 //! - `retention.expire`: retires these ranges of the author's logs on every node. Fields: `control.ranges`
 //! - `member.storage`: which bodies the author keeps. Fields: `control.version`, `control.ages`, `control.class_set` and
 //!   `control.classes` (those with a size limit), `control.keep_rules` (a digest, or 0), `control.relies_on_copies` (0
-//!   or 1), `control.site`?, `control.limits_peers`? (1), `control.prunes_headers`? (1), `control.offered`? (the set
+//!   or 1), `control.site`?, `control.defaults`?,
+//!   `control.limits_peers`? (1), `control.prunes_headers`? (1), `control.offered`? (the set
 //!   of classes that it keeps for others, as a number), `control.frees_disk`? (the set of placed classes of which it
 //!   deletes the oldest bodies while its disk is nearly full), `control.archive_age_ms`?
 //! - `placement.set`: on how many members a class is kept. Fields: `control.class`, `control.version`, `control.copies`

@@ -1,7 +1,7 @@
 //! Derives the changes of an incident that a consumer has not had.
 //!
-//! Only people's decisions are records. An incident also resolves by going quiet, and reopens with new evidence. Those
-//! changes are the difference between its present state and the last one that the consumer knows of.
+//! Each of people's decisions is a change. An incident also ends by itself, and reopens with new evidence. Those changes
+//! are the difference between its present state and the last one that the consumer knows of.
 
 use std::collections::BTreeSet;
 

@@ -15,8 +15,8 @@ mod startup;
 
 pub use vigil_api::EmbeddedFiles;
 
+pub use crate::alerts::backtest;
 pub use crate::alerts::rules::{ReadRules, faults, read_rules};
-pub use crate::alerts::{backtest, forwarded};
 pub use crate::api::web::use_web_files;
 pub use crate::base::clock::jumps::use_test_clock;
 pub use crate::base::clock::now;

@@ -34,6 +34,7 @@ impl Site {
             keep_rules: 0,
             relies_on_copies: self.edge.is_some(),
             prunes_headers: false,
+            defaults: 0,
             limits_peers: self.edge.is_some() || self.peer_bodies_max.is_some(),
             site: self.location.to_owned(),
             offered: self.interest.common(DATA),

@@ -1,9 +1,12 @@
 //! The workflow that blocks password guessing, with the files that are shipped.
 
+use std::collections::BTreeSet;
 use std::io::Write;
 
 use serde_json::{Value, json};
-use vigil_tests::{Receiver, Site, eventually, namespaces};
+use vigil_model::Timestamp;
+use vigil_tests::remote_write::now_millis;
+use vigil_tests::{Cluster, Receiver, Site, eventually, namespaces, settle};
 
 use super::{HOST, OFFICE, Scene, vigil};
 use crate::get;
@@ -11,16 +14,14 @@ use crate::workflows::activate;
 
 const SOURCES: &str = include_str!("../../../deploy/logins/sources.yaml");
 const RULE: &str = include_str!("../../../deploy/logins/rules/ssh-logins.yml");
+const NETWORKS_RULE: &str = include_str!("../../../deploy/logins/rules/ssh-networks.yml");
 const WORKFLOW: &str = include_str!("../../../deploy/logins/workflows/block-logins.yaml");
 const AUTH_LOG: &str = "/run/auth.log";
 const ALLOWED: &str = "actions: {block: {level: automatic, duration: 1s, max_duration: 10s}}\nnever_block: [192.0.2.8]";
 
 impl Scene {
     fn defended(allowed: &str, mut settings: Value, workflow: &str) -> Scene {
-        let pattern = SOURCES.lines().find_map(|line| line.trim().strip_prefix("pattern: ")).expect("a pattern");
-        let source =
-            json!({"input": "file", "paths": [AUTH_LOG], "format": "custom", "pattern": pattern.trim_matches('\'')});
-        settings["sources"] = json!({"ssh-logins": source});
+        settings["sources"] = sources(AUTH_LOG);
         std::fs::write(AUTH_LOG, "").expect("written");
         let scene = Scene::start(allowed, settings);
         let [host, office] = &scene.cluster.sites[..] else { panic!("there are two members") };
@@ -29,6 +30,12 @@ impl Scene {
         host.wait("the rule is in force", |host| host.rule_set() == office.rule_set());
         scene
     }
+}
+
+/// Returns the shipped source for SSH, reading another file.
+fn sources(path: &str) -> Value {
+    let pattern = SOURCES.lines().find_map(|line| line.trim().strip_prefix("pattern: ")).expect("a pattern");
+    json!({"ssh-logins": {"input": "file", "paths": [path], "format": "custom", "pattern": pattern.trim_matches('\'')}})
 }
 
 /// Returns the summaries of the actions that have run out, the oldest first.
@@ -48,6 +55,29 @@ fn guess(user: &str, from: &str) {
 
 fn workflow(sites: &str) -> String {
     WORKFLOW.replace("10m", "3s").replace("sites: all", &format!("sites: {sites}"))
+}
+
+#[test]
+fn guesses_count_across_hosts_and_across_the_addresses_of_a_network() {
+    let log = tempfile::NamedTempFile::new().expect("a file");
+    let settings = json!({"sources": sources(&log.path().to_string_lossy())});
+    let cluster = Cluster::with_settings(&[("a", &settings.to_string())]);
+    let site = &cluster.sites[0];
+    activate(site, "rules/ssh-logins", RULE);
+    activate(site, "rules/ssh-networks", NETWORKS_RULE);
+    settle();
+    let now = Timestamp::from_millis(now_millis());
+    for number in 1..=5 {
+        for from in ["192.0.2.7".to_owned(), format!("2001:db8:1:2::{number}"), format!("2001:db8:{number}:7::1")] {
+            writeln!(&log, "{now} web-{number} sshd[7]: Invalid user admin from {from} port 9").expect("written");
+        }
+    }
+    let attackers = |site: &Site| {
+        let incidents = get(site, "/v1/incidents")["incidents"].take();
+        let labels = incidents.as_array().into_iter().flatten().map(|incident| &incident["labels"]);
+        BTreeSet::from_iter(labels.filter_map(|it| it["src_ip"].as_str().or(it["src_net"].as_str())).map(str::to_owned))
+    };
+    site.wait_equal(["192.0.2.7", "2001:db8:1:2:"].map(str::to_owned).into(), attackers);
 }
 
 #[test]
@@ -142,13 +172,18 @@ fn the_alert_that_asks_for_an_approval_is_resolved_by_the_decision() {
     }
     let pager = Receiver::start();
     let settings = json!({"alerts": {"receivers": {"ana": {"pagerduty": {"key": "key", "api": pager.url}}}}});
-    let scene = Scene::start("actions: {block: {level: approve}}", settings);
-    let host = &scene.cluster.sites[HOST];
+    let mut scene = Scene::start("actions: {block: {level: approve}}", settings);
     scene.act(HOST, "request block 192.0.2.7").ends(0, "awaiting");
-    host.wait("the approver is paged", |_| pager.got().len() == 1);
+    scene.cluster.sites[HOST].wait("the approver is paged", |_| pager.got().len() == 1);
+    settle();
+    scene.cluster.sites[HOST].stop();
+    scene.cluster.sites[HOST].start();
+    settle();
+    let host = &scene.cluster.sites[HOST];
     let id = get(host, "/v1/actions")["actions"][0]["id"].take();
     scene.act(HOST, &format!("deny {} -m no", id.as_str().expect("an id"))).ends(0, "denied");
     host.wait("the alert is resolved", |_| pager.got().iter().any(|event| event["event_action"] == "resolve"));
+    assert_eq!(pager.got().len(), 2, "the restart has not asked again");
     assert_eq!(pager.got()[0]["dedup_key"], pager.got()[1]["dedup_key"]);
 }
 

@@ -99,7 +99,7 @@ fn labels_routes_and_silences_are_the_same_on_every_placed_member() {
 }
 
 #[test]
-fn an_incident_gets_its_labels_when_its_holder_returns() {
+fn an_incident_keeps_its_labels_while_the_holder_of_its_events_is_away() {
     let mut cluster = Cluster::asking_members(&[("full", ""), ("edge", EDGE)]);
     enable_rule(&cluster);
     report_down(&cluster.sites[0], "db-1");
@@ -108,9 +108,7 @@ fn an_incident_gets_its_labels_when_its_holder_returns() {
 
     cluster.sites.iter_mut().for_each(|site| drop(site.stop()));
     cluster.sites[1].start();
-    cluster.sites[1].wait_equal(BTreeSet::from(["? open".to_owned()]), incidents);
-    cluster.sites[0].start();
-    cluster.sites[1].wait_equal(labelled, incidents);
+    assert_eq!(incidents(&cluster.sites[1]), labelled);
 }
 
 #[test]

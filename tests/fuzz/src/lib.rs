@@ -159,6 +159,7 @@ const TARGETS: &[Target] = &[
     Target { name: "columns", check: Bytes(binary::columns), seeds: Built(binary::column_seeds) },
     Target { name: "proof", check: Bytes(binary::proof), seeds: Built(binary::proof_seeds) },
     Target { name: "body", check: Bytes(body::check), seeds: Built(body::seeds) },
+    Target { name: "incidents", check: Bytes(records::incidents), seeds: Built(records::incident_seeds) },
     Target { name: "control", check: Bytes(records::control), seeds: Built(records::control_seeds) },
     Target { name: "samples", check: Bytes(records::samples), seeds: Built(records::sample_seeds) },
 ];

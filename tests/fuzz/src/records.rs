@@ -11,8 +11,11 @@ use vigil_crdt::testing::Author;
 use vigil_metrics::index::{DecodedBody, IndexReader, SharedIndex};
 use vigil_metrics::writer::{WriteContext, Writer, WriterSettings};
 use vigil_metrics::{Exemplar, Point, Samples, SeriesReader};
-use vigil_model::{BlockRef, Class, ClassSet, Hash, HoldId, LogId, LogNumber, Record, Records, RequestId};
+use vigil_model::{
+    BlockRef, Class, ClassSet, EventId, Hash, HoldId, LogId, LogNumber, Record, RecordBuilder, Records, RequestId,
+};
 use vigil_promql::{Bucket, Histogram, Selection, Storage};
+use vigil_respond::{Case, EndReason, Ending, Entry, Excerpt, Incidents};
 
 use crate::{NOW, SEPARATOR, parts};
 
@@ -113,6 +116,30 @@ pub(crate) fn control(input: &[u8]) {
     let backwards = fold(entries.iter().rev());
     assert_eq!(forwards.members(), backwards.members());
     assert_eq!(forwards.tokens(), backwards.tokens());
+}
+
+pub(crate) fn incident_seeds() -> Vec<Vec<u8>> {
+    let case = Case::imagined([("host".to_owned(), "web-1".to_owned())].into(), Vec::new());
+    let ended = Case { ending: Ending::ended(NOW, EndReason::RuleChanged), ..case.clone() };
+    let mut all = Records::new();
+    for entry in [Entry::Labels(Excerpt::of(&case).into()), Entry::State(case.into()), Entry::State(ended.into())] {
+        let mut fields = RecordBuilder::new();
+        entry.write(&mut fields);
+        all.push(&mut fields, entry.at(), false).expect("it is small");
+    }
+    vec![join(&all)]
+}
+
+/// The records of incidents that can be read give the same ids in any order.
+pub(crate) fn incidents(input: &[u8]) {
+    let entries: Vec<Entry> = split(input).iter().flatten().filter_map(|record| Entry::read(&record)).collect();
+    let ids = |entries: &mut dyn Iterator<Item = &Entry>| {
+        let mut incidents = Incidents::default();
+        let record = EventId { log: LOGS[0], seq: 0, class: Class::Findings, offset: 0 };
+        entries.for_each(|entry| incidents.enter(record, entry.clone(), NOW));
+        Vec::from_iter(incidents.all(NOW).iter().map(|incident| incident.id))
+    };
+    assert_eq!(ids(&mut entries.iter()), ids(&mut entries.iter().rev()));
 }
 
 fn fold<'a>(entries: impl Iterator<Item = &'a control::Entry>) -> Control {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use vigil_model::{Episode, EventId, GroupKey, Hash, Timestamp};
+use vigil_model::{Episode, GroupKey, Hash, Timestamp};
 
 use super::evidence::Evidence;
 use super::occurrence::{Occurrence, settle};
@@ -168,10 +168,9 @@ impl Group {
         (from, runs(sliding, &self.windows))
     }
 
-    /// Returns all events during an episode.
-    pub(super) fn events_of(&self, episode: &Episode) -> impl Iterator<Item = EventId> {
-        let times = episode.from..=episode.to;
-        self.seen.iter().filter(move |occurrence| times.contains(&occurrence.time)).map(|occurrence| occurrence.event)
+    /// Returns the occurrences during an episode, as of the last settle.
+    pub(super) fn during(&self, episode: &Episode) -> &[Occurrence] {
+        Run { from: episode.from, to: episode.to }.of(&self.seen[..self.settled])
     }
 
     /// Returns the episodes of the runs that do not end before `from`.

@@ -17,11 +17,13 @@ mod tally;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
+use vigil_model::limits::EPISODE_EVIDENCE_MAX;
 use vigil_model::{Episode, EventId, NodeId, Timestamp};
 
-use crate::limits::{CORRELATED_MAX, CORRELATION_AHEAD_MS, CORRELATION_LOOK_BACK_MS};
-use crate::{Finding, Rule};
+use crate::limits::{CORRELATED_MAX, CORRELATION_AHEAD_MS, CORRELATION_LOOK_BACK_MS, EXAMPLES_MAX};
+use crate::{Example, Finding, Provenance, Rule};
 use group::{Group, Key};
 use occurrence::Occurrence;
 use plan::{Kind, Plan, Plans};
@@ -107,6 +109,8 @@ impl Correlator {
             let occurrence = Occurrence {
                 time: finding.time,
                 event: finding.event,
+                host: finding.host,
+                delay_s: finding.delay_s,
                 origin: 0,
                 rules: 1 << feed.place,
                 counts: true,
@@ -119,13 +123,36 @@ impl Correlator {
 
     /// Returns the first event of each node in an episode, also beyond its list of evidence; `None` if it is not held.
     pub fn first_events(&self, revision: &Revision) -> Option<BTreeMap<NodeId, EventId>> {
-        let Revision { episode, late, .. } = revision;
-        let plan = self.plans.plans.iter().position(|plan| plan.rule == episode.rule)?;
         let mut first = BTreeMap::new();
-        for event in self.groups.get(&Key { plan, late: *late, group: episode.group })?.events_of(episode) {
-            first.entry(event.log.node).or_insert(event);
+        for occurrence in self.occurrences_of(revision)? {
+            first.entry(occurrence.event.log.node).or_insert(occurrence.event);
         }
         Some(first)
+    }
+
+    /// Returns where and when the events of an episode came in; `None` if it is not held.
+    pub fn provenance(&self, revision: &Revision) -> Option<Provenance> {
+        let occurrences = self.occurrences_of(revision)?;
+        let mut latest = BTreeMap::new();
+        for Occurrence { host, event, .. } in occurrences.iter().rev() {
+            latest.entry((*host, event.log.node)).or_insert(Example { host: *host, event: *event });
+            if latest.len() > EXAMPLES_MAX {
+                break;
+            }
+        }
+        // A late event may complete a correlation whose last one was punctual.
+        let recent = occurrences.iter().rev().take(EPISODE_EVIDENCE_MAX);
+        let delay_s = recent.filter_map(|occurrence| occurrence.delay_s).max();
+        Some(Provenance {
+            examples: latest.into_values().collect(),
+            delay: delay_s.map(|delay_s| Duration::from_secs(delay_s.into())),
+            ..Provenance::default()
+        })
+    }
+
+    fn occurrences_of(&self, Revision { episode, late, .. }: &Revision) -> Option<&[Occurrence]> {
+        let plan = self.plans.position(&episode.rule)?;
+        Some(self.groups.get(&Key { plan, late: *late, group: episode.group })?.during(episode))
     }
 
     /// Returns whether there is room for a finding of a restricted member, and counts it as lost otherwise. The last

@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-use vigil_model::{EventId, Timestamp};
+use vigil_model::{EventId, GroupKey, Timestamp};
 
 use super::plan::Onward;
 use crate::finding::Measure;
@@ -14,6 +14,9 @@ use crate::finding::Measure;
 pub(super) struct Occurrence {
     pub(super) time: Timestamp,
     pub(super) event: EventId,
+    pub(super) host: GroupKey,
+    /// See [`Finding::delay_s`](crate::Finding::delay_s).
+    pub(super) delay_s: Option<u32>,
     /// 0 if matched by single-event rules; otherwise identifies the inner correlation and group that it triggered.
     pub(super) origin: u64,
     /// Bitmask of the rules that matched it.

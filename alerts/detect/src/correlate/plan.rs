@@ -95,6 +95,8 @@ pub(super) struct Onward {
 #[derive(Debug, Default)]
 pub(super) struct Plans {
     pub(super) plans: Vec<Plan>,
+    /// The position of each plan, by its rule.
+    positions: BTreeMap<String, usize>,
     feeds: BTreeMap<String, Vec<Feed>>,
     /// Rule that finds events → (inner correlation, feed of the outer one).
     onward: BTreeMap<String, Vec<(usize, Feed)>>,
@@ -168,7 +170,12 @@ impl Plans {
     fn add(&mut self, rule: &Rule, kind: Kind) {
         let id = rule.id.clone();
         let title = rule.title.clone();
+        self.positions.insert(id.clone(), self.plans.len());
         self.plans.push(Plan { rule: id, title, severity: rule.severity, kind });
+    }
+
+    pub(super) fn position(&self, rule: &str) -> Option<usize> {
+        self.positions.get(rule).copied()
     }
 
     /// Returns the destinations of a finding, each with its facts.

@@ -16,13 +16,14 @@ use vigil_query::Fields;
 use vigil_query::common::common_name;
 use vigil_query::stream::SOURCE;
 
+use crate::provenance::delay_s;
 use crate::{Rule, RuleKind};
 
 pub(crate) use aspect::underlying_matches;
 pub use aspect::{Aspect, AspectKey, Aspects, Facts, Measure};
 pub use coverage::Coverage;
 pub use cursor::Cursor;
-pub(crate) use record::{array, bytes, text};
+pub(crate) use record::{array, bytes, seconds, text};
 
 /// A match of a rule on an event.
 #[derive(Clone, Debug, PartialEq)]
@@ -35,6 +36,8 @@ pub struct Finding {
     pub event: EventId,
     /// The event's time.
     pub time: Timestamp,
+    /// Seconds from then until its node received it. Members of release 0.2 do not say.
+    pub delay_s: Option<u32>,
     /// The event's host as a group key; the key of the empty string if it has none.
     pub host: GroupKey,
     /// The values that correlations need from the event.
@@ -56,9 +59,16 @@ impl Finding {
             severity: rule.severity,
             event: id,
             time: event.event_time()?,
+            delay_s: None,
             host: host(event),
             facts: facts.collect(),
         })
+    }
+
+    /// Notes when its node received the event. That caps its time: otherwise an incident from a host whose clock runs
+    /// ahead could not be ended.
+    pub fn received_at(self, received: Timestamp) -> Finding {
+        Finding { time: self.time.min(received), delay_s: Some(delay_s(self.time, received)), ..self }
     }
 
     /// Returns the finding's id, which is the same on every node that matches this event with this rule.
@@ -70,8 +80,9 @@ impl Finding {
     }
 }
 
-/// Events without a host are kept apart by their source, so that silencing one source does not mute the others.
-fn host(event: &dyn Fields) -> GroupKey {
+/// Returns the hash of an event's host. Events without one are kept apart by their source, so that silencing one source
+/// does not mute the others.
+pub fn host(event: &dyn Fields) -> GroupKey {
     let host_value = event.resolve(&common_name(CommonField::Host)).or_else(|| event.value(SOURCE));
     GroupKey::of([host_value.map(|value| value.to_string()).unwrap_or_default().as_str()])
 }

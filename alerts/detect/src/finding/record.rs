@@ -14,6 +14,7 @@
 //! - `rule.version` (8 bytes): hash of everything that determines what the rule matches
 //! - `finding.event` (text): the event, `node.epoch.seq.class.offset`
 //! - `finding.id` (16 bytes): the finding's id; see below
+//! - `finding.delay_s` (integer): seconds from the event's time until the node received it; absent in release 0.2
 //! - `finding.host` (16 bytes): hash of the event's host
 //! - `finding.facts` (bytes): data for correlations
 //!
@@ -69,6 +70,9 @@ impl Finding {
         builder.push("rule.version", Value::Bytes(&self.version));
         builder.push("finding.id", Value::Bytes(&self.id()));
         builder.push("finding.event", Value::Str(&self.event.to_string()));
+        if let Some(delay_s) = self.delay_s {
+            builder.push("finding.delay_s", Value::Int(delay_s.into()));
+        }
         builder.push("finding.host", Value::Bytes(&self.host.0));
         builder.push("finding.facts", Value::Bytes(&encode(&self.facts)));
     }
@@ -86,6 +90,7 @@ impl Finding {
             severity: text(record, "level")?.parse().ok()?,
             event,
             time: record.time(),
+            delay_s: seconds(record, "finding.delay_s"),
             host: GroupKey(array(record, "finding.host")?),
             facts: decode(bytes(record, "finding.facts")?)?,
         };
@@ -100,6 +105,13 @@ pub(crate) fn text<'a>(record: &Record<'a>, name: &str) -> Option<&'a str> {
 pub(crate) fn bytes<'a>(record: &Record<'a>, name: &str) -> Option<&'a [u8]> {
     match record.get(name)? {
         Value::Bytes(bytes) => Some(bytes),
+        _ => None,
+    }
+}
+
+pub(crate) fn seconds(record: &Record<'_>, name: &str) -> Option<u32> {
+    match record.get(name)? {
+        Value::Int(seconds) => seconds.try_into().ok(),
         _ => None,
     }
 }

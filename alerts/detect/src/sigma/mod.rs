@@ -41,6 +41,10 @@ enum Body {
 }
 
 impl Document {
+    pub(crate) fn id(&self) -> Option<&str> {
+        self.head.id.as_deref()
+    }
+
     pub(crate) fn of(node: &Node) -> Result<Document, Fault> {
         let entries = tree::map(node, "a rule")?;
         let head = Head::of(entries, node.at)?;

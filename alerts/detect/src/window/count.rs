@@ -7,7 +7,7 @@
 //! Counts are shared when a group's count has doubled, and after ten seconds (a minute for windows of 30 minutes or
 //! more). A sum that includes negative numbers can fall again, so its incident may be withdrawn.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
 use vigil_model::{EventId, GroupKey, LogId, Timestamp};
@@ -16,7 +16,10 @@ use vigil_query::Fields;
 use super::gather::{Gather, group_of};
 use super::tally::{Tally, TimedEvent};
 use super::{MILLISECOND, Partial, Timeline, WRITE_WITHIN};
-use crate::limits::WINDOW_COUNTERS_MAX;
+use crate::Example;
+use crate::finding::host;
+use crate::limits::{EXAMPLES_MAX, WINDOW_COUNTERS_MAX};
+use crate::provenance::delay_s;
 use crate::rule::{Rule, RuleKind, Window, WindowTest};
 
 /// Counts the events of one of this node's logs for all window rules.
@@ -43,6 +46,7 @@ struct Counted {
     counted: [u8; 8],
     window: Window,
     only_grows: bool,
+    is_per_host: bool,
     gather: Gather,
 }
 
@@ -67,6 +71,12 @@ struct Counter {
     reported_count: u64,
     /// Whether the reported events alone decide the window.
     reported_decides: bool,
+    delay_s: u32,
+    /// The hosts of its events, unless the rule keeps hosts apart.
+    hosts: BTreeSet<GroupKey>,
+    /// The examples of the hosts that no partial has named yet.
+    new_examples: Vec<Example>,
+    last_example: Example,
 }
 
 impl Counts {
@@ -104,7 +114,7 @@ impl Counts {
     /// ahead.
     pub fn count<F: Fields>(&mut self, rule: &str, event: &F, id: EventId, received: Timestamp) {
         assert!(id.log == self.log, "a node counts the events of one log at a time");
-        let Some(Counted { number, window, gather, .. }) = self.rules.get(rule) else { return };
+        let Some(Counted { number, window, gather, is_per_host, .. }) = self.rules.get(rule) else { return };
         let latest = received.plus_millis(CLOCK_AHEAD_MAX_MS as i64);
         let time = event.event_time().filter(|time| *time <= latest).unwrap_or(received);
         let timed_event = TimedEvent { time, event: id };
@@ -114,6 +124,7 @@ impl Counts {
         if self.known.get(&key).is_some_and(|known| seq < *known) {
             return;
         }
+        let example = Example { host: if *is_per_host { GroupKey::default() } else { host(event) }, event: id };
         let counter = self.counters.entry(key).or_insert_with(|| Counter {
             from: seq,
             tally: Tally::new(timed_event.time, gather.nothing()),
@@ -122,7 +133,16 @@ impl Counts {
             reported_at: received,
             reported_count: 0,
             reported_decides: false,
+            delay_s: 0,
+            hosts: BTreeSet::new(),
+            new_examples: Vec::new(),
+            last_example: example,
         });
+        counter.delay_s = counter.delay_s.max(delay_s(time, received));
+        counter.last_example = example;
+        if !is_per_host && counter.hosts.len() <= EXAMPLES_MAX && counter.hosts.insert(example.host) {
+            counter.new_examples.push(example);
+        }
         counter.unreported.get_or_insert(seq);
         counter.tally.add(timed_event);
         gather.take(event, timed_event, &mut counter.tally.gathered);
@@ -208,6 +228,9 @@ impl Counter {
         self.unreported = None;
         self.reported_count = self.tally.count;
         self.reported_decides = self.decides_alone(rule);
+        let mut examples = std::mem::take(&mut self.new_examples);
+        examples.retain(|example| example.host != self.last_example.host);
+        examples.push(self.last_example);
         Partial {
             rule: id.to_owned(),
             counted: rule.counted,
@@ -218,6 +241,8 @@ impl Counter {
             upto,
             tally: self.tally.clone(),
             timeline: self.timeline.clone(),
+            delay_s: Some(self.delay_s),
+            examples,
         }
     }
 }
@@ -230,6 +255,7 @@ impl Counted {
             counted: window.counted(),
             gather: Gather::of(&window.test),
             only_grows: window.test.only_grows(),
+            is_per_host: rule.is_per_host(),
             window: window.clone(),
         })
     }

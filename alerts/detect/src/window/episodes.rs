@@ -1,7 +1,7 @@
 //! Builds episodes from the windows in which a rule holds, and detects changes to report.
 //!
-//! Each time that a rule fires is one episode. After a day (or eight windows) a new episode starts, at midnight if
-//! the window length divides a day.
+//! Each time that a rule fires is one episode. After a day (or eight windows) it is continued by another, at midnight
+//! if the window length divides a day, so that no node needs its whole history. The incident stays the same.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,13 +23,15 @@ pub(super) struct ReportedEpisode {
     /// The episode as derived from the partials, without its aliases, which would take most of the memory.
     episode: Episode,
     first: i64,
-    last: i64,
+    pub(super) last: i64,
     /// Ids under which it was reported earlier and that it no longer has.
     former: BTreeSet<IncidentId>,
     /// Number of events in its windows that have been evicted.
     evicted: u64,
+    /// The end of the first window of its run, which is before `first` if it continues an earlier episode.
+    pub(super) held_since: Timestamp,
     /// `None` if it does not end by itself.
-    lifecycle: Option<Box<Lifecycle>>,
+    pub(super) lifecycle: Option<Box<Lifecycle>>,
     /// Whether it has changed since it was last reported.
     is_pending: bool,
     /// Whether it has been reported under its current id.
@@ -116,12 +118,12 @@ impl Series {
         let runs = self.runs(plan, bounds.kept, i64::MIN);
         let mut before = std::mem::take(&mut self.reported);
         let mut rebuilt = Vec::new();
-        for Run { first, last, .. } in runs.into_iter().filter(|run| run.last >= bounds.kept) {
-            match before.entry(first) {
-                Entry::Occupied(old) if old.get().last == last && last < bounds.changed => {
-                    self.reported.insert(first, old.remove());
+        for run in runs.iter().filter(|run| run.last >= bounds.kept) {
+            match before.entry(run.first) {
+                Entry::Occupied(old) if old.get().last == run.last && run.last < bounds.changed => {
+                    self.reported.insert(run.first, old.remove());
                 }
-                _ => rebuilt.push(self.episode(plan, group, (first, last))),
+                _ => rebuilt.push(self.episode(plan, group, run)),
             }
         }
         let mut withdrawn = Vec::new();
@@ -179,10 +181,9 @@ impl Series {
         self.reported.values().next_back().and_then(|latest| latest.lifecycle.as_ref()).is_some_and(|it| it.is_unknown)
     }
 
-    /// Returns the state of an episode whose evidence begins in the window `from`.
-    pub(super) fn lifecycle(&self, id: IncidentId, from: i64) -> Option<Lifecycle> {
-        let (_, reported) = self.reported.range(from..=from + 1).find(|(_, reported)| reported.episode.id == id)?;
-        reported.lifecycle.as_deref().copied()
+    /// Returns the episode with this id, whose evidence begins in the window `from`.
+    pub(super) fn reported(&self, id: IncidentId, from: i64) -> Option<&ReportedEpisode> {
+        self.reported.range(from..=from + 1).map(|(_, reported)| reported).find(|reported| reported.episode.id == id)
     }
 
     /// Returns the last window of the episode that begins in the window `first`.
@@ -201,15 +202,18 @@ impl Series {
         self.reported.values_mut().for_each(|reported| reported.former.retain(|id| !reused.contains(id)));
     }
 
-    /// Returns the episodes that started after the window `floor` and differ from what was reported, if only in their
-    /// unheard nodes.
+    /// Returns the episodes that differ from what was reported, if only in their unheard nodes. One that started in or
+    /// before the window `floor` is left out, unless it has held so recently that its end may be news.
     pub(super) fn take_changed(
         &mut self,
         plan: &Plan,
         floor: i64,
         last_seen: &BTreeMap<NodeId, Timestamp>,
     ) -> Vec<Episode> {
-        let changed = self.reported.range_mut(floor + 1..).filter_map(|(_, reported)| {
+        let is_current = |reported: &&mut ReportedEpisode| {
+            reported.first > floor || (reported.lifecycle.is_some() && reported.last >= floor + plan.lasts - 1)
+        };
+        let changed = self.reported.values_mut().filter(is_current).filter_map(|reported| {
             let unheard = plan.unheard(reported.last, last_seen);
             let is_changed = std::mem::take(&mut reported.is_pending) || unheard != reported.episode.unheard;
             reported.episode.unheard = unheard;
@@ -226,7 +230,8 @@ impl Series {
     }
 
     /// Builds an episode from the windows that are kept.
-    fn episode(&self, plan: &Plan, group: &GroupKey, (first, last): (i64, i64)) -> ReportedEpisode {
+    fn episode(&self, plan: &Plan, group: &GroupKey, run: &Run) -> ReportedEpisode {
+        let Run { first, last, occurrence } = *run;
         let times = |number: i64| self.cells.get(&number).map(|cell| cell.whole.times);
         let to = times(last).map_or(plan.start(last + 1), |times| times.1);
         // The stretch that reached a sliding threshold can begin in a window that has too few events by itself.
@@ -253,6 +258,7 @@ impl Series {
             last,
             former: BTreeSet::new(),
             evicted: 0,
+            held_since: occurrence.since,
             lifecycle: None,
             is_pending: true,
             is_known: false,

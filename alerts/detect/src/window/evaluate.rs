@@ -1,7 +1,7 @@
 //! Merges the partials of all nodes and evaluates window rules.
 //!
-//! A rule over its share of `rules.memory` drops its oldest windows. If the newest alone is too large, it repeatedly
-//! halves the set of watched groups, identically on every node. `vigil_rules_crowded` counts such rules.
+//! When the rules together exceed `rules.memory`, the largest drops its oldest windows. If the newest alone is too
+//! large, it repeatedly halves the set of watched groups. `vigil_rules_crowded` counts such rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,8 @@ use super::episodes::Bounds;
 use super::gather::Gather;
 use super::outlier::{self, Outliers};
 use super::series::Series;
-use super::{DAY, Learning, Observation, Outage, Partial, WRITE_WITHIN};
+use super::{DAY, Learning, Observation, Outage, Partial, Timeline, WRITE_WITHIN};
+use crate::Provenance;
 use crate::limits::WINDOW_BYTES_MAX;
 use crate::rule::{Rule, RuleKind, Window, WindowTest};
 
@@ -29,6 +30,9 @@ const GROUPS_MIN: usize = 16;
 pub struct Windows {
     rules: BTreeMap<String, RuleState>,
     now: Timestamp,
+    /// The approximate memory use of all rules, and their budget.
+    bytes: usize,
+    bytes_max: usize,
 }
 
 /// A rule and the parameters derived from it.
@@ -44,6 +48,8 @@ pub(super) struct Plan {
     pub(super) remember: i64,
     /// Number of windows after which an ongoing episode is split and a new one starts.
     pub(super) lasts: i64,
+    /// The first window in which missing events mean something, because the rule was active during all of it.
+    pub(super) counted_from: i64,
     counted: [u8; 8],
     gather: Gather,
     /// The latest outage of this node, if the rule would mistake it for an absence.
@@ -59,8 +65,6 @@ struct RuleState {
     /// Episodes that were withdrawn since then.
     withdrawn: Vec<Episode>,
     bytes: usize,
-    /// The rule's memory budget.
-    bytes_max: usize,
     /// The last complete window.
     complete: i64,
     /// Partials of earlier windows are ignored.
@@ -76,6 +80,10 @@ struct RuleState {
 }
 
 impl Windows {
+    /// How far the clock may advance at once while old counts are evaluated, in nanoseconds. Counts that are over a
+    /// day ahead of it are ignored.
+    pub const STEP_MAX: i64 = DAY / 2;
+
     /// Creates an empty evaluator. Feed it the stored partials from [`Windows::reads_from`] on; do the same after the
     /// rules change. Ignores rules that are not window rules.
     pub fn new(rules: &[Rule], now: Timestamp) -> Windows {
@@ -84,16 +92,17 @@ impl Windows {
 
     /// Like [`Windows::new`], with a budget of about `bytes` for all rules together.
     pub fn with_memory(rules: &[Rule], now: Timestamp, bytes: usize) -> Windows {
-        let plans: BTreeMap<String, Plan> =
-            rules.iter().filter_map(|rule| Some((rule.id.clone(), Plan::of(rule)?))).collect();
-        let share = bytes / plans.len().max(1);
-        let judged = plans.into_iter().map(|(rule, plan)| (rule, RuleState::new(plan, share, now)));
-        Windows { rules: judged.collect(), now }
+        let judged = rules.iter().filter_map(|rule| Some((rule.id.clone(), RuleState::new(Plan::of(rule)?, now))));
+        Windows { rules: judged.collect(), now, bytes: 0, bytes_max: bytes }
     }
 
     /// Returns the approximate memory use of the counts.
     pub fn bytes(&self) -> usize {
-        self.rules.values().map(|judged| judged.bytes).sum()
+        self.bytes
+    }
+
+    fn recount_bytes(&mut self) {
+        self.bytes = self.rules.values().map(|judged| judged.bytes).sum();
     }
 
     /// Returns the earliest event time whose partials matter.
@@ -126,31 +135,46 @@ impl Windows {
     /// Adds a partial. It is ignored if its rule is unknown or counted something else at the time, or if its window is
     /// too old or more than a day ahead.
     pub fn add(&mut self, partial: &Partial) {
-        if !self.is_premature(partial)
-            && let Some(judged) = self.rules.get_mut(&partial.rule)
-        {
-            judged.add(partial, self.now);
+        self.add_and_weigh(partial);
+    }
+
+    /// Returns the bytes that the partial takes.
+    fn add_and_weigh(&mut self, partial: &Partial) -> usize {
+        let is_premature = self.is_premature(partial);
+        let Some(judged) = self.rules.get_mut(&partial.rule).filter(|_| !is_premature) else { return 0 };
+        let before = judged.bytes;
+        judged.add(partial, self.now);
+        let growth = judged.bytes - before;
+        self.bytes += growth;
+        if growth > 0 && self.bytes > self.bytes_max {
+            self.shrink_largest(partial.start);
         }
+        growth
+    }
+
+    /// Makes room at the cost of the rule that takes the most. Counts are arriving for the time `latest`.
+    fn shrink_largest(&mut self, latest: Timestamp) {
+        let Some(largest) = self.rules.values_mut().max_by_key(|judged| judged.bytes) else { return };
+        let of_others = self.bytes - largest.bytes;
+        // The previous window may still be receiving the partials of other nodes.
+        largest.revise_upto(largest.plan.number(latest) - 2, self.now);
+        largest.make_room(self.bytes_max.saturating_sub(of_others) / 4 * 3);
+        self.recount_bytes();
     }
 
     /// Like [`Windows::add`], for a restricted member. The oldest windows are evicted first, so its current and future
-    /// ones get only a quarter of the rule's memory: it could otherwise displace the present counts of all sites.
+    /// ones get only a quarter of the memory: it could otherwise displace the present counts of all sites.
     pub fn add_restricted(&mut self, partial: &Partial) {
-        let Some(judged) = self.rules.get_mut(&partial.rule) else { return };
-        if partial.start.0 > self.now.0.saturating_add(DAY) {
-            return;
-        }
         let author = partial.log.node;
-        let number = partial.start.0.div_euclid(judged.plan.window.span);
-        let recent = judged.charged.range((author, judged.plan.complete(self.now))..=(author, i64::MAX));
-        if recent.map(|(_, bytes)| bytes).sum::<usize>() > judged.bytes_max / 4 {
-            judged.last_refused = judged.last_refused.max(number);
-            return;
-        }
-        let before = judged.bytes;
-        judged.add(partial, self.now);
-        if judged.bytes > before {
-            *judged.charged.entry((author, number)).or_default() += judged.bytes - before;
+        let charged: usize = self.rules.values().map(|judged| judged.recent_bytes_of(author, self.now)).sum();
+        let growth = (charged <= self.bytes_max / 4).then(|| self.add_and_weigh(partial));
+        let is_premature = self.is_premature(partial);
+        let Some(judged) = self.rules.get_mut(&partial.rule).filter(|_| !is_premature) else { return };
+        let number = judged.plan.number(partial.start);
+        match growth {
+            None => judged.last_refused = judged.last_refused.max(number),
+            Some(0) => {}
+            Some(bytes) => *judged.charged.entry((author, number)).or_default() += bytes,
         }
     }
 
@@ -158,7 +182,26 @@ impl Windows {
     /// everything it wrote has arrived; for this node that is `now`.
     pub fn judge(&mut self, now: Timestamp, last_seen: &BTreeMap<NodeId, Timestamp>) -> Vec<Episode> {
         self.now = self.now.max(now);
-        self.rules.values_mut().flat_map(|judged| judged.judge(now, last_seen)).collect()
+        let changed = self.rules.values_mut().flat_map(|judged| judged.judge(now, last_seen)).collect();
+        self.recount_bytes();
+        changed
+    }
+
+    /// Returns the latest [`Episode::due`] that the last evaluation can have found, for each rule that needs whole
+    /// windows.
+    pub fn judged_until(&self) -> impl Iterator<Item = (&str, Timestamp)> {
+        let waiting = self.rules.iter().filter(|(_, judged)| !judged.plan.only_grows);
+        waiting.map(|(rule, RuleState { plan, complete, .. })| {
+            let has_judged = *complete > i64::MIN && *complete >= plan.counted_from;
+            (rule.as_str(), if has_judged { plan.end_of_grace(*complete) } else { Timestamp::MIN })
+        })
+    }
+
+    /// Notes that a rule was inactive until a time, so that it does not mistake the lack of counts for an absence.
+    pub fn resume(&mut self, rule: &str, at: Timestamp) {
+        if let Some(RuleState { plan, .. }) = self.rules.get_mut(rule).filter(|judged| judged.plan.detects_absence) {
+            plan.counted_from = plan.counted_from.max(plan.number(Timestamp(at.0.saturating_sub(1))) + 1);
+        }
     }
 
     /// Delays the rules about absence until their grace period has passed after an outage of this node.
@@ -180,15 +223,19 @@ impl Windows {
     /// Returns the state of an episode; `None` if it does not end by itself.
     pub fn lifecycle(&self, episode: &Episode) -> Option<Lifecycle> {
         let judged = self.rules.get(&episode.rule)?;
-        judged.groups.get(&episode.group)?.lifecycle(episode.id, episode.from.0.div_euclid(judged.plan.window.span))
+        let reported = judged.groups.get(&episode.group)?.reported(episode.id, judged.plan.number(episode.from))?;
+        reported.lifecycle.as_deref().copied()
     }
 
-    pub fn ended_at(&self, episode: &Episode) -> Option<Timestamp> {
-        self.lifecycle(episode)?.occurrence?.ended
+    /// Returns since when the rule has held, if an episode is a later part of a long one.
+    pub fn held_since(&self, episode: &Episode) -> Option<Timestamp> {
+        let RuleState { plan, groups, .. } = self.rules.get(&episode.rule)?;
+        let since = groups.get(&episode.group)?.reported(episode.id, plan.number(episode.from))?.held_since;
+        (since < episode.from).then_some(since)
     }
 
-    /// Whether a partial is too old to raise an incident here, and needs a [`Backlog`](super::Backlog). More events
-    /// cannot cause a shortfall.
+    /// Whether a partial is too old to raise an incident here, and needs an evaluator whose clock is set back. More
+    /// events cannot cause a shortfall.
     pub fn is_overdue(&self, partial: &Partial) -> bool {
         let Some(RuleState { plan, .. }) = self.rules.get(&partial.rule) else { return false };
         partial.start <= plan.start(plan.reported_from(self.now)) && !plan.window.test.is_shortfall()
@@ -203,7 +250,7 @@ impl Windows {
     /// Returns the time from which earlier counts decide on an episode; `None` if only its own do.
     pub fn compared_from(&self, episode: &Episode) -> Option<Timestamp> {
         let plan = &self.rules.get(&episode.rule)?.plan;
-        plan.looks_back().then(|| plan.start(episode.from.0.div_euclid(plan.window.span) - plan.reach()))
+        plan.looks_back().then(|| plan.start(plan.number(episode.from) - plan.reach()))
     }
 
     /// Whether a partial is ignored because its window is too far ahead of this node's clock.
@@ -214,17 +261,35 @@ impl Windows {
     /// Returns the first event of each node on whose counts an episode rests; `None` if they are not held.
     pub fn first_events(&self, episode: &Episode) -> Option<BTreeMap<NodeId, EventId>> {
         let judged = self.rules.get(&episode.rule)?;
-        let window_of = |time: Timestamp| time.0.div_euclid(judged.plan.window.span);
         // An absence or a deviation also concerns every node that has had events of the group before.
-        let first = if judged.plan.only_grows { window_of(episode.from) } else { i64::MIN };
-        Some(judged.groups.get(&episode.group)?.first_events(first, window_of(episode.to)))
+        let first = if judged.plan.only_grows { judged.plan.number(episode.from) } else { i64::MIN };
+        Some(judged.groups.get(&episode.group)?.first_events(first, judged.plan.number(episode.to)))
+    }
+
+    /// Returns where and when the events of an episode came in; `None` if they are not held.
+    pub fn provenance(&self, episode: &Episode) -> Option<Provenance> {
+        let RuleState { plan, groups, .. } = self.rules.get(&episode.rule)?;
+        let series = groups.get(&episode.group)?;
+        let last = series.reported(episode.id, plan.number(episode.from))?.last;
+        // An absence has the events before it as its evidence.
+        let last_with_events = series.last_with_events(last).unwrap_or(last);
+        let first = plan.number(episode.from).min(last_with_events);
+        let seen_until = if plan.only_grows { last } else { plan.number(plan.end_of_grace(last)) };
+        let mut provenance = series.arrivals.provenance(first..=last_with_events, seen_until);
+        provenance.is_inherited = Some(last_with_events) <= series.inherited_until;
+        if matches!(plan.window.test, WindowTest::New(..) | WindowTest::Rarest(..) | WindowTest::Outlier(..)) {
+            // Only the events with the unusual values are its evidence.
+            provenance.examples.clear();
+            provenance.lacks_examples = true;
+        }
+        Some(provenance)
     }
 
     /// Returns what was seen and expected, if the episode is about an anomaly or an outlier.
     pub fn observation(&self, episode: &Episode) -> Option<Observation> {
         let judged = self.rules.get(&episode.rule)?;
         let series = judged.groups.get(&episode.group)?;
-        let first = episode.from.0.div_euclid(judged.plan.window.span);
+        let first = judged.plan.number(episode.from);
         let last = series.last_of(first)?;
         match series.unpacked(last + 1) {
             Some(cells) => Replay::of(&cells, &judged.plan)?.observation(first, last),
@@ -251,7 +316,7 @@ impl Windows {
 }
 
 impl RuleState {
-    fn new(plan: Plan, bytes_max: usize, now: Timestamp) -> RuleState {
+    fn new(plan: Plan, now: Timestamp) -> RuleState {
         let floor = plan.floor(now);
         let (groups, stale, withdrawn) = Default::default();
         RuleState {
@@ -260,7 +325,6 @@ impl RuleState {
             stale,
             withdrawn,
             bytes: 0,
-            bytes_max,
             complete: i64::MIN,
             floor,
             cut: (i64::MIN, 0),
@@ -272,13 +336,38 @@ impl RuleState {
 
     fn add(&mut self, partial: &Partial, now: Timestamp) {
         let plan = &self.plan;
-        let number = partial.start.0.div_euclid(plan.window.span);
-        let fits = partial.counted == plan.counted && plan.gather.fits(&partial.tally.gathered);
-        if number < self.floor || !fits || plan.start(number) != partial.start || self.is_cut(number, &partial.group) {
+        let number = plan.number(partial.start);
+        // An incident with evidence in the far future would take in all later ones.
+        let is_in_window = plan.start(number) == partial.start && plan.number(partial.tally.times.1) <= number;
+        if partial.counted != plan.counted {
+            self.inherit(partial, now);
+        } else if plan.gather.fits(&partial.tally.gathered) && is_in_window {
+            self.add_to_window(number, partial);
+        }
+    }
+
+    /// Takes from the count of another version that its group exists, so that an edit forgets no expected sender.
+    fn inherit(&mut self, partial: &Partial, now: Timestamp) {
+        let test = &self.plan.window.test;
+        let is_ahead = partial.tally.times.1.0 > now.0.saturating_add(DAY);
+        if !matches!(test, WindowTest::Figure(..)) || !test.is_shortfall() || is_ahead {
             return;
         }
+        let number = self.plan.number(partial.tally.times.1);
+        let mut sighting = Partial { timeline: Timeline::default(), ..partial.clone() };
+        sighting.tally.gathered = self.plan.gather.nothing();
+        if let Some(series) = self.add_to_window(number, &sighting) {
+            series.inherit(number);
+        }
+    }
+
+    /// Returns the series of the partial, unless there is no room for it.
+    fn add_to_window(&mut self, number: i64, partial: &Partial) -> Option<&mut Series> {
+        if number < self.floor || self.is_cut(number, &partial.group) {
+            return None;
+        }
         let series = self.groups.entry(partial.group).or_insert_with(|| {
-            let series = Series::new(plan);
+            let series = Series::new(&self.plan);
             self.bytes += series.own_weight();
             series
         });
@@ -286,12 +375,13 @@ impl RuleState {
             self.bytes += bytes;
             self.stale.insert(partial.group);
             self.outliers.note_change(number);
-            if self.bytes > self.bytes_max {
-                // The previous window may still be receiving the partials of other nodes.
-                self.revise_upto(number - 2, now);
-                self.make_room();
-            }
         }
+        Some(series)
+    }
+
+    /// Returns the bytes that a restricted member has added to the current and future windows.
+    fn recent_bytes_of(&self, author: NodeId, now: Timestamp) -> usize {
+        self.charged.range((author, self.plan.complete(now))..=(author, i64::MAX)).map(|(_, bytes)| bytes).sum()
     }
 
     fn judge(&mut self, now: Timestamp, last_seen: &BTreeMap<NodeId, Timestamp>) -> Vec<Episode> {
@@ -360,10 +450,9 @@ impl RuleState {
         self.retain(|_, series| series.windows().next().is_some());
     }
 
-    /// Evicts the oldest windows until a quarter of the budget is free. If the newest alone is too large, repeatedly
-    /// drops half of the groups. The choice does not depend on arrival order, so it is the same on every node.
-    fn make_room(&mut self) {
-        let room = self.bytes_max / 4 * 3;
+    /// Evicts the oldest windows until the rest fits into `room` bytes. If the newest alone is too large, repeatedly
+    /// drops half of the groups.
+    fn make_room(&mut self, room: usize) {
         loop {
             let windows = self.windows();
             let mut left = room;
@@ -439,11 +528,17 @@ impl Plan {
             detects_absence: window.test.detects_absence(),
             remember: window.remember / window.span,
             lasts: (DAY / window.span).max(8),
+            counted_from: i64::MIN,
             counted: window.counted(),
             gather: Gather::of(&window.test),
             outage: None,
             window: window.clone(),
         })
+    }
+
+    /// Returns the window that contains a time.
+    fn number(&self, time: Timestamp) -> i64 {
+        time.0.div_euclid(self.window.span)
     }
 
     /// Returns the start of a window.
@@ -467,7 +562,7 @@ impl Plan {
     /// Episodes that started in or before this window are no longer reported: an ongoing one started, or was split,
     /// later.
     fn reported_from(&self, now: Timestamp) -> i64 {
-        now.0.div_euclid(self.window.span) - 2 * self.lasts
+        self.number(now) - 2 * self.lasts
     }
 
     /// Returns the first window to evaluate: far enough back to know where a reported episode was split.

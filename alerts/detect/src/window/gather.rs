@@ -105,7 +105,7 @@ fn text_of(value: Option<Value<'_>>) -> Option<String> {
 }
 
 /// Returns the group of an event.
-pub(super) fn group_of<F: Fields>(group_by: &[String], event: &F) -> GroupKey {
+pub(crate) fn group_of<F: Fields>(group_by: &[String], event: &F) -> GroupKey {
     let texts: Vec<String> = group_by.iter().map(|field| text_of(event.value(field)).unwrap_or_default()).collect();
     GroupKey::of(texts.iter().map(String::as_str))
 }

@@ -7,7 +7,7 @@
 //! `docs/guides/rules.md`.
 
 mod anomaly;
-mod backlog;
+mod arrivals;
 mod baseline;
 mod count;
 mod episodes;
@@ -35,9 +35,9 @@ mod when;
 mod tests;
 
 pub use anomaly::Observation;
-pub use backlog::{Backlog, Replayed};
 pub use count::Counts;
 pub use evaluate::Windows;
+pub(crate) use gather::group_of;
 pub use learning::Learning;
 pub use outage::Outage;
 pub use partial::Partial;

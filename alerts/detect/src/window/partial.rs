@@ -7,6 +7,7 @@ use vigil_model::{GroupKey, LogId, Timestamp};
 
 use super::tally::Tally;
 use super::timeline::Timeline;
+use crate::Example;
 
 /// The aggregate of a range of blocks of one log, for one rule, group and window.
 ///
@@ -30,4 +31,8 @@ pub struct Partial {
     /// The aggregate of the events.
     pub tally: Tally,
     pub timeline: Timeline,
+    /// Seconds that the latest of the events took to reach the node. Members of release 0.2 do not say.
+    pub delay_s: Option<u32>,
+    /// The last event, and one of each host that no earlier partial with this `log` and `from` has named.
+    pub examples: Vec<Example>,
 }

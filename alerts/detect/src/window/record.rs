@@ -13,6 +13,8 @@
 //! - `window.count` (integer): number of events, at least 1
 //! - `window.tally` (bytes): see below
 //! - `window.timeline` (bytes): only for a sliding rule; see below
+//! - `window.delay_s` (integer): the most seconds from an event's time until the node received it; absent in release 0.2
+//! - `window.examples` (bytes): for some events, the hash of the host 16 ‖ varint seq ‖ varint offset; also absent there
 //!
 //! It contains no event values. Hashes are those of `GroupKey` (BLAKE3 under `vigil group v1`), so a guessed value can
 //! be confirmed.
@@ -62,8 +64,9 @@ use super::numbers::{Histogram, Numbers, PLACE_MAX};
 use super::tally::{Gathered, Tally, TimedEvent};
 use super::values::ValueSketch;
 use super::{Partial, Timeline, WindowError};
-use crate::finding::{array, bytes, text};
-use crate::limits::{WINDOW_EVIDENCE_MAX, WINDOW_VALUES_MAX};
+use crate::Example;
+use crate::finding::{array, bytes, seconds, text};
+use crate::limits::{EXAMPLES_MAX, WINDOW_EVIDENCE_MAX, WINDOW_VALUES_MAX};
 
 const ACTION: &str = "rule.window";
 
@@ -81,6 +84,12 @@ pub fn write_partial(partial: &Partial, out: &mut Records) -> Result<(), WindowE
     fields.push("window.tally", Value::Bytes(&pack(partial)));
     if !partial.timeline.is_empty() {
         fields.push("window.timeline", Value::Bytes(&partial.timeline.encode()));
+    }
+    if let Some(delay_s) = partial.delay_s {
+        fields.push("window.delay_s", Value::Int(delay_s.into()));
+    }
+    if !partial.examples.is_empty() {
+        fields.push("window.examples", Value::Bytes(&pack_examples(&partial.examples)));
     }
     out.push(&mut fields, partial.start, false).map_err(|_| WindowError::TooLarge)
 }
@@ -106,6 +115,7 @@ fn read(record: &Record<'_>, author: NodeId) -> Result<Partial, &'static str> {
         Some(encoded) => Timeline::decode(encoded).ok_or("the timeline is malformed")?,
         None => Timeline::default(),
     };
+    let examples = examples(bytes(record, "window.examples").unwrap_or_default(), log);
     Ok(Partial {
         rule: text(record, "rule.id").ok_or("there is no rule")?.to_owned(),
         counted: array(record, "window.counted").ok_or("it does not say what was counted")?,
@@ -116,7 +126,31 @@ fn read(record: &Record<'_>, author: NodeId) -> Result<Partial, &'static str> {
         upto,
         tally,
         timeline,
+        delay_s: seconds(record, "window.delay_s"),
+        examples: examples.ok_or("the examples are malformed")?,
     })
+}
+
+fn pack_examples(examples: &[Example]) -> Vec<u8> {
+    let mut out = Vec::new();
+    for Example { host, event } in examples {
+        out.extend_from_slice(&host.0);
+        put_varint(&mut out, event.seq);
+        put_varint(&mut out, event.offset.into());
+    }
+    out
+}
+
+fn examples(bytes: &[u8], log: LogId) -> Option<Vec<Example>> {
+    let mut reader = Reader(bytes);
+    let mut examples = Vec::new();
+    while !reader.is_empty() && examples.len() <= EXAMPLES_MAX + 1 {
+        let host = GroupKey(reader.array()?);
+        let seq = reader.varint()?;
+        let offset = u32::try_from(reader.varint()?).ok()?;
+        examples.push(Example { host, event: EventId { log, seq, class: Class::Logs, offset } });
+    }
+    reader.is_empty().then_some(examples)
 }
 
 fn pack(partial: &Partial) -> Vec<u8> {

@@ -10,6 +10,7 @@ use vigil_model::{EventId, GroupKey, LogId, NodeId, Timestamp};
 
 use super::Partial;
 use super::anomaly::Replay;
+use super::arrivals::Arrivals;
 use super::baseline::Past;
 use super::episodes::ReportedEpisode;
 use super::evaluate::Plan;
@@ -37,6 +38,10 @@ pub(super) struct Series {
     pub(super) departures: BTreeMap<i64, Departure>,
     /// By first window.
     pub(super) reported: BTreeMap<i64, ReportedEpisode>,
+    pub(super) arrivals: Arrivals,
+    /// The last window in which another version of the rule has counted events. Up to there, the counts only show that
+    /// the group exists.
+    pub(super) inherited_until: Option<i64>,
 }
 
 /// The partials of all nodes for one window.
@@ -113,12 +118,30 @@ impl Series {
             evaluated: i64::MIN,
             departures: BTreeMap::new(),
             reported: BTreeMap::new(),
+            arrivals: Arrivals::default(),
+            inherited_until: None,
         }
     }
 
     /// Adds a partial. Returns the growth in bytes, or `None` if it was already known.
     pub(super) fn add(&mut self, number: i64, partial: &Partial) -> Option<usize> {
         self.next = self.next.min(number);
+        let before = self.arrivals.weight();
+        self.arrivals.add(number, partial);
+        let growth = self.arrivals.weight().saturating_sub(before);
+        match self.add_to_window(number, partial) {
+            None if growth == 0 => None,
+            added => Some(growth + added.unwrap_or(0)),
+        }
+    }
+
+    /// Notes that another version of the rule has counted events in a window.
+    pub(super) fn inherit(&mut self, number: i64) {
+        self.inherited_until = self.inherited_until.max(Some(number));
+        self.held = self.held.split_off(&(number + 1));
+    }
+
+    fn add_to_window(&mut self, number: i64, partial: &Partial) -> Option<usize> {
         if let Some(packed) = &mut self.packed {
             return packed.add(number, partial);
         }
@@ -138,6 +161,11 @@ impl Series {
         if self.packed.is_some() {
             self.cells.clear();
         }
+    }
+
+    /// Returns the last window with events up to the window `number`, unless the series is packed.
+    pub(super) fn last_with_events(&self, number: i64) -> Option<i64> {
+        self.cells.range(..=number).next_back().map(|(last, _)| *last)
     }
 
     /// Returns the cells of the windows before `end`, if the series is packed.
@@ -205,6 +233,9 @@ impl Series {
         let before = || self.cells.range(..number).next_back();
         if plan.detects_absence && before().is_none_or(|(last, _)| number - last > plan.remember) {
             // A group is not expected before it was first seen, or after it was forgotten.
+            return None;
+        }
+        if number < plan.counted_from || Some(number) <= self.inherited_until {
             return None;
         }
         let holds = match &plan.window.test {
@@ -310,6 +341,7 @@ impl Series {
         }
         self.held = self.held.split_off(&held_before);
         self.departures = self.departures.split_off(&held_before);
+        self.arrivals.forget(cells_before);
         self.reported.range_mut(..cells_before).for_each(|(_, reported)| reported.note_evicted(&gone));
         freed + before - self.own_weight()
     }
@@ -326,7 +358,8 @@ impl Series {
         let reported: usize = self.reported.values().map(ReportedEpisode::weight).sum();
         let packed = self.packed.as_ref().map_or(0, |packed| packed.own_weight());
         // The first cell allocates a whole B-tree node.
-        2 * size_of::<(GroupKey, Series)>() + tree(1, size_of::<(i64, Box<Cell>)>()) + held + reported + packed
+        let fixed = 2 * size_of::<(GroupKey, Series)>() + tree(1, size_of::<(i64, Box<Cell>)>());
+        fixed + held + reported + packed + self.arrivals.weight()
     }
 }
 

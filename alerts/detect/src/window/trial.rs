@@ -4,12 +4,11 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::{Class, Episode, Epoch, EventId, GroupKey, LogId, NodeId, Record, Timestamp};
+use vigil_model::{Class, Episode, Epoch, EventId, GroupKey, IncidentId, LogId, NodeId, Record, Timestamp};
 use vigil_query::Fields;
 
-use super::backlog::replay;
 use super::gather::group_of;
-use super::{Counts, Replayed};
+use super::{Counts, Windows};
 use crate::{Rule, RuleKind, View, Window};
 
 /// The events of a trial are in no log.
@@ -65,7 +64,24 @@ impl<'r> Trial<'r> {
 
     /// Runs the clock from the first event to `end`.
     pub fn judge(mut self, end: Timestamp) -> TrialOutcome {
-        let Replayed { episodes, overflowing } = replay(self.rule, self.counts.finish(), end);
+        let mut partials = self.counts.finish().into_iter().peekable();
+        let Some(mut now) = partials.peek().map(|first| first.start) else { return TrialOutcome::default() };
+        let mut windows = Windows::new(std::slice::from_ref(self.rule), now);
+        let mut found = BTreeMap::<IncidentId, (Episode, Option<Timestamp>)>::new();
+        let mut overflowing = false;
+        while now < end {
+            now = Timestamp(now.0.saturating_add(Windows::STEP_MAX)).min(end);
+            while let Some(partial) = partials.next_if(|partial| partial.start <= now) {
+                windows.add(&partial);
+            }
+            for episode in windows.judge(now, &BTreeMap::new()) {
+                episode.aliases.iter().for_each(|alias| drop(found.remove(alias)));
+                let since = windows.held_since(&episode);
+                found.insert(episode.id, (episode, since));
+            }
+            overflowing |= windows.overflowing().next().is_some();
+        }
+        let episodes = joined(found.into_values().filter(|(episode, _)| !episode.withdrawn).collect());
         let named = |episode: Episode| {
             let group = self.groups.get(&episode.group).cloned().unwrap_or_default();
             (episode, group)
@@ -74,4 +90,21 @@ impl<'r> Trial<'r> {
         episodes.sort_by(|(one, group), (other, other_group)| (one.from, group).cmp(&(other.from, other_group)));
         TrialOutcome { episodes, overflowing }
     }
+}
+
+/// Joins the parts into which long episodes are split. Each comes with the time since which its rule has held.
+fn joined(mut parts: Vec<(Episode, Option<Timestamp>)>) -> Vec<Episode> {
+    parts.sort_by_key(|(part, _)| (part.group, part.from));
+    let mut episodes: Vec<Episode> = Vec::new();
+    for (part, since) in parts {
+        match episodes.last_mut() {
+            Some(last) if last.group == part.group && since.is_some_and(|since| since <= last.to) => {
+                last.to = part.to;
+                last.due = part.due;
+                last.count = last.count.saturating_add(part.count);
+            }
+            _ => episodes.push(part),
+        }
+    }
+    episodes
 }

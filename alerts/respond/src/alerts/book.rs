@@ -3,18 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use vigil_model::{Episode, EventId, GroupKey, IncidentId, Timestamp};
+use vigil_model::{EventId, GroupKey, Timestamp};
 
 use super::history::History;
 use super::{AlertDetails, AlertKey, AlertReport, AlertSource, Standing};
-use crate::limits::{ALERTS_MAX, INCIDENT_DAYS_MAX};
-use crate::{Case, Labels};
+use crate::limits::{ALERTS_MAX, recent_since};
+use crate::registrar::{Proposal, Source};
 
 /// The reports of all nodes, by alert.
 #[derive(Debug, Default)]
 pub struct AlertBook {
     alerts: BTreeMap<AlertKey, Alert>,
-    /// The alerts whose cases are out of date, with the earliest run that has changed.
+    /// The alerts that have yet to be proposed again, with the earliest run that has changed.
     changed: BTreeMap<AlertKey, Timestamp>,
     /// When this node last evaluated each source.
     evaluated: BTreeMap<AlertSource, Timestamp>,
@@ -27,8 +27,6 @@ struct Alert {
     details: Option<Arc<AlertDetails>>,
     /// The event that they were read from. It is not read again, because it may have left this node since.
     details_of: Option<EventId>,
-    /// The runs that have been handed out as the beginning of a case.
-    with_case: BTreeSet<Timestamp>,
     /// Whether this node lacks the data to decide about it. Other nodes may have it.
     is_unknown: bool,
 }
@@ -68,9 +66,9 @@ impl AlertBook {
         }
     }
 
-    /// Drops the alerts whose incidents have expired.
+    /// Drops the alerts that have had no report for long.
     pub fn forget(&mut self, now: Timestamp) {
-        let oldest = now.plus_millis(-INCIDENT_DAYS_MAX * 86_400_000);
+        let oldest = recent_since(now);
         self.alerts.retain(|_, alert| alert.history.last_at() >= oldest);
         self.evaluated.retain(|_, at| *at >= oldest);
     }
@@ -112,7 +110,7 @@ impl AlertBook {
         all.filter(|(_, standing)| standing.occurrence.is_open())
     }
 
-    /// Makes [`AlertBook::changed_cases`] read the details again of the alerts that have such an event.
+    /// Makes [`AlertBook::take_proposals`] read the details again of the alerts that have such an event.
     pub fn relabel(&mut self, is_affected: impl Fn(&EventId) -> bool) {
         for (key, alert) in &mut self.alerts {
             if alert.history.spells().iter().any(|spell| spell.evidence().any(|event| is_affected(&event))) {
@@ -122,42 +120,25 @@ impl AlertBook {
         }
     }
 
-    /// Returns the cases that are new or may have changed, with the details of their latest readable event.
-    pub fn changed_cases(&mut self, mut read: impl FnMut(&EventId) -> Option<AlertDetails>) -> Vec<Case> {
-        let mut cases = Vec::new();
+    /// Returns the episodes that are new or may have changed, with the details of their latest readable event.
+    pub fn take_proposals(&mut self, mut read: impl FnMut(&EventId) -> Option<AlertDetails>) -> Vec<Proposal> {
+        let mut proposals = Vec::new();
         for (key, earliest) in std::mem::take(&mut self.changed) {
             let Some(alert) = self.alerts.get_mut(&key) else { continue };
-            alert.with_case.retain(|since| alert.history.has_run(*since));
             for spell in alert.history.spells().iter().filter(|spell| spell.last_run() >= earliest) {
                 let with_details = |event| {
                     let known = alert.details.clone().filter(|_| alert.details_of == Some(event));
                     Some((event, known.or_else(|| read(&event).map(Arc::new))?))
                 };
                 (alert.details_of, alert.details) = spell.evidence().rev().find_map(with_details).unzip();
-                let Some(mut case) = spell.case(&key, alert.details.clone(), alert.is_unknown) else { continue };
-                // A drill can take the route of any rule.
-                if let Some(rule) =
-                    alert.details.as_ref().and_then(|it| it.labels.get("rule")).filter(|_| case.is_drill())
-                {
-                    case.labels.insert("rule".to_owned(), rule.clone());
-                }
-                let absorbed = spell.later_runs.iter().filter(|since| alert.with_case.remove(since));
-                cases.extend(absorbed.map(|since| superseded(&case, key.incident(*since))));
-                cases.push(case);
-                alert.with_case.insert(spell.since);
+                let case = spell.case(&key, alert.details.clone(), alert.is_unknown);
+                proposals.extend(case.map(|case| Proposal { case, source: Source::Alert(alert.details_of) }));
             }
         }
-        cases
+        proposals
     }
 }
 
 fn first_key(source: AlertSource) -> AlertKey {
     AlertKey { source, labels: GroupKey::default(), rule: String::new() }
-}
-
-/// Returns what replaces the case `id` now that `by` includes it. The old one must not keep its aliases, which may
-/// belong to another incident by now, nor its labels, which no erasure would reach.
-fn superseded(by: &Case, id: IncidentId) -> Case {
-    let episode = Episode { id, aliases: Vec::new(), withdrawn: true, ..by.episode.clone() };
-    Case { alert: Some(Arc::default()), ..Case::new(episode, Labels::new(), String::new()) }
 }

@@ -8,6 +8,7 @@ use vigil_lifecycle::{Condition, Lifecycle, Occurrence, Relapses, Timing};
 use vigil_model::{EventId, Timestamp};
 
 use super::{AlertDetails, AlertKey, AlertReport, ReportedState, Standing};
+use crate::EndReason;
 
 /// How often a firing alert is reported again. Its incident thus stays recent, and its annotations current.
 pub const REPEAT_EVERY: Duration = Duration::from_secs(5 * 60);
@@ -33,7 +34,7 @@ pub struct Observation<'a> {
 pub enum AlertChange {
     Firing { since: Timestamp, relapses: Relapses, details: AlertDetails },
     Recovering { since: Timestamp },
-    Resolved { since: Timestamp },
+    Resolved { since: Timestamp, reason: EndReason },
 }
 
 impl Observation<'_> {
@@ -46,7 +47,7 @@ impl Observation<'_> {
         let before = lifecycle.open();
         lifecycle.observe(self.condition, self.at, self.timing);
         let Some(open) = lifecycle.open() else {
-            return before.map(|before| AlertChange::Resolved { since: before.since });
+            return before.map(|before| AlertChange::Resolved { since: before.since, reason: EndReason::Recovered });
         };
         let Occurrence { since, relapses, .. } = open;
         let has_changed = before != Some(open);
@@ -67,6 +68,14 @@ impl Observation<'_> {
 }
 
 impl AlertChange {
+    /// Gives a resolution another reason.
+    pub fn because(self, reason: EndReason) -> AlertChange {
+        match self {
+            AlertChange::Resolved { since, .. } => AlertChange::Resolved { since, reason },
+            AlertChange::Firing { .. } | AlertChange::Recovering { .. } => self,
+        }
+    }
+
     /// Returns what the event of a firing alert says.
     pub fn details(&self) -> Option<&AlertDetails> {
         match self {
@@ -88,7 +97,7 @@ impl AlertChange {
                 (since, ReportedState::Firing { event: events.next()?, severity, expires: None, relapses })
             }
             AlertChange::Recovering { since } => (since, ReportedState::Recovering),
-            AlertChange::Resolved { since } => (since, ReportedState::Resolved { ended: at }),
+            AlertChange::Resolved { since, reason } => (since, ReportedState::Resolved { ended: at, reason }),
         };
         Some(AlertReport { key, since, at, state })
     }

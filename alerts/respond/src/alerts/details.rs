@@ -31,8 +31,8 @@ impl AlertDetails {
     pub fn read(event: &Record<'_>) -> AlertDetails {
         let text = |name: &str| event.get(name).map(|value| value.to_string()).unwrap_or_default();
         AlertDetails {
-            labels: pairs(event, LABELS),
-            annotations: pairs(event, ANNOTATIONS),
+            labels: read_pairs(event, LABELS),
+            annotations: read_pairs(event, ANNOTATIONS),
             expr: text("expr"),
             generator_url: bounded(&text("generatorURL")),
         }
@@ -44,12 +44,18 @@ impl AlertDetails {
         fields.push("source", Value::Str("metric-rules"));
         fields.push("status", Value::Str("firing"));
         fields.push("message", Value::Str(message.map_or("", String::as_str)));
-        fields.push("expr", Value::Str(&self.expr));
-        for (prefix, pairs) in [(LABELS, &self.labels), (ANNOTATIONS, &self.annotations)] {
-            for (name, value) in pairs {
-                fields.push(&format!("{prefix}{name}"), Value::Str(value));
+        self.write_values(fields);
+    }
+
+    /// Adds the fields that [`AlertDetails::read`] reads.
+    pub(crate) fn write_values(&self, fields: &mut RecordBuilder) {
+        for (name, text) in [("expr", &self.expr), ("generatorURL", &self.generator_url)] {
+            if !text.is_empty() {
+                fields.push(name, Value::Str(text));
             }
         }
+        write_pairs(fields, LABELS, &self.labels);
+        write_pairs(fields, ANNOTATIONS, &self.annotations);
     }
 
     /// Translates the label `severity`, for which Prometheus has conventions but no scale.
@@ -65,14 +71,20 @@ impl AlertDetails {
     }
 
     /// Returns the description of its incident.
-    pub(super) fn description(&self) -> String {
+    pub(crate) fn description(&self) -> String {
         let texts = DESCRIBING.iter().filter_map(|name| self.annotations.get(*name));
         texts.map(|text| text.trim()).collect::<Vec<_>>().join("\n")
     }
 }
 
+pub(crate) fn write_pairs(fields: &mut RecordBuilder, prefix: &str, pairs: &Labels) {
+    for (name, value) in pairs {
+        fields.push(&format!("{prefix}{name}"), Value::Str(value));
+    }
+}
+
 /// Returns the fields with this prefix. An empty value means the same as a missing one.
-fn pairs(event: &Record<'_>, prefix: &str) -> Labels {
+pub(crate) fn read_pairs(event: &Record<'_>, prefix: &str) -> Labels {
     let all = event.fields().filter_map(|(name, value)| Some((name.strip_prefix(prefix)?, value.to_string())));
     let present = all.filter(|(_, value)| !value.is_empty()).take(ALERT_PAIRS_MAX);
     present.map(|(name, value)| (name.to_owned(), bounded(&value))).collect()

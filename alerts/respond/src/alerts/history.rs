@@ -12,7 +12,7 @@ use vigil_model::{Episode, EventId, Severity, Timestamp};
 
 use super::{ALERT_NAME, AlertDetails, AlertKey, AlertReport, AlertSource, ReportedState};
 use crate::limits::{ALERT_EVIDENCE_MAX, ALERT_RUNS_MAX};
-use crate::{Case, Ending};
+use crate::{Case, EndReason, Ending};
 
 /// The state of an alert's latest episode.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,6 +40,7 @@ pub struct Firing {
 struct Resolution {
     at: Timestamp,
     ended: Timestamp,
+    reason: EndReason,
 }
 
 /// The reports of a run, or of an episode.
@@ -105,8 +106,8 @@ impl History {
                 run.add_firing(Firing { at, event, expires, severity, relapses });
             }
             ReportedState::Recovering => run.last_recovery = run.last_recovery.max(Some(at)),
-            ReportedState::Resolved { ended } => {
-                run.last_resolution = run.last_resolution.max(Some(Resolution { at, ended }));
+            ReportedState::Resolved { ended, reason } => {
+                run.last_resolution = run.last_resolution.max(Some(Resolution { at, ended, reason }));
             }
         }
         if self.runs.len() > ALERT_RUNS_MAX {
@@ -123,10 +124,6 @@ impl History {
         } else {
             self.runs.retain(|since, _| *since > first.last_run());
         }
-    }
-
-    pub(super) fn has_run(&self, since: Timestamp) -> bool {
-        self.runs.contains_key(&since)
     }
 
     /// Returns the time of the latest report.
@@ -182,6 +179,7 @@ impl Spell {
         let mut aliases: Vec<_> = self.later_runs.iter().map(|since| key.incident(*since)).collect();
         aliases.sort_unstable();
         let evidence: Vec<EventId> = self.evidence().collect();
+        let lacks_labels = details.is_none();
         let details = details.unwrap_or_default();
         let episode = Episode {
             id: key.incident(self.since),
@@ -199,7 +197,9 @@ impl Spell {
             withdrawn: false,
         };
         let ending = match (self.reports.ended(), key.source) {
-            (Some(ended), _) => Ending::Ended(ended),
+            (Some(ended), _) => {
+                Ending::ended(ended, self.reports.last_resolution.map(|it| it.reason).unwrap_or_default())
+            }
             (None, AlertSource::Rule(_)) => Ending::WhenReported,
             // The only node that hears from its sender may be gone.
             (None, AlertSource::Received) => Ending::WhenQuiet,
@@ -207,6 +207,6 @@ impl Spell {
         let case = Case::new(episode, details.labels.clone(), details.description());
         let at_least = self.reports.firings.len() == ALERT_EVIDENCE_MAX;
         let lifecycle = Some(Lifecycle { holding_since: None, occurrence: Some(self.occurrence()), is_unknown });
-        Some(Case { at_least, ending, lifecycle, alert: Some(details), ..case })
+        Some(Case { lacks_labels, at_least, ending, lifecycle, alert: Some(details), ..case })
     }
 }

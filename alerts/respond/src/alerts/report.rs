@@ -5,8 +5,8 @@ use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
 use vigil_model::{EventId, GroupKey, IncidentId, NodeId, Record, RecordBuilder, Severity, Timestamp, Value};
 
 use super::truncated;
-use crate::Labels;
 use crate::limits::ALERT_RULE_BYTES_MAX;
+use crate::{EndReason, Labels};
 
 const FIRING: &str = "alert.firing";
 const RECOVERING: &str = "alert.recovering";
@@ -55,6 +55,7 @@ pub enum ReportedState {
     Recovering,
     Resolved {
         ended: Timestamp,
+        reason: EndReason,
     },
 }
 
@@ -71,7 +72,7 @@ impl AlertKey {
     }
 
     /// Returns the name of the alert.
-    pub(super) fn name(&self) -> &str {
+    pub fn name(&self) -> &str {
         self.rule.split_once('/').map_or(&self.rule, |(_, name)| name)
     }
 
@@ -117,10 +118,11 @@ impl AlertReport {
                 text("event.action", RECOVERING);
                 text("message", &format!("{} is recovering", self.key.rule));
             }
-            ReportedState::Resolved { ended } => {
+            ReportedState::Resolved { ended, reason } => {
                 text("event.action", RESOLVED);
                 text("message", &format!("{} has ended", self.key.rule));
                 text("alert.ended", &ended.to_string());
+                text("alert.reason", reason.name());
             }
         }
     }
@@ -142,7 +144,10 @@ impl AlertReport {
                 },
             },
             RECOVERING => ReportedState::Recovering,
-            RESOLVED => ReportedState::Resolved { ended: time("alert.ended")?.min(at) },
+            RESOLVED => ReportedState::Resolved {
+                ended: time("alert.ended")?.min(at),
+                reason: text("alert.reason").and_then(EndReason::named).unwrap_or_default(),
+            },
             _ => return None,
         };
         let source = match text("alert.definition") {

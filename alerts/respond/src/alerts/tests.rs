@@ -6,10 +6,27 @@ use vigil_turns::{Member, Roster};
 
 use super::*;
 use crate::action::Recorded;
-use crate::{Effect, IncidentTimeouts, Incidents, Input, Notifier, Outcome, Settings};
+use crate::registrar::{Detection, Events, Excerpts, Retest};
+use crate::{Case, Effect, EndReason, Entry, Excerpt, Input, Notifier, Outcome, Settings};
 
 const NODE: NodeId = NodeId([1; 32]);
-const TIMEOUTS: IncidentTimeouts = IncidentTimeouts { resolve_after: 1_000_000, late_after: None };
+
+/// Alerts bring their own labels.
+struct NoEvents;
+
+impl Events for NoEvents {
+    fn excerpts(&self, _: &Case, _: &Detection, _: &[&Excerpt]) -> Excerpts {
+        Excerpts::default()
+    }
+
+    fn are_void(&self, _: &Case) -> bool {
+        false
+    }
+
+    fn retest(&self, _: &Case, _: &Detection) -> Retest {
+        Retest::Matches
+    }
+}
 
 fn second(number: i64) -> Timestamp {
     Timestamp::from_millis(1_800_000_000_000 + number * 1_000)
@@ -31,18 +48,32 @@ fn firing(since: i64, at: i64) -> AlertReport {
 }
 
 fn resolved(since: i64, at: i64) -> AlertReport {
-    report(since, at, ReportedState::Resolved { ended: second(at) })
+    report(since, at, ReportedState::Resolved { ended: second(at), reason: EndReason::Recovered })
 }
 
-/// Returns the beginning and the state of each incident, after the reports have arrived one by one.
-fn incidents(reports: &[AlertReport], now: i64) -> Vec<(Timestamp, &'static str)> {
-    let mut book = AlertBook::default();
-    let mut incidents = Incidents::default();
-    for report in reports {
-        book.add(report, second(now));
-        book.changed_cases(|_| None).into_iter().for_each(|case| incidents.see(case));
+fn propose(book: &mut AlertBook, details: Option<&AlertDetails>, notifier: &mut Notifier, now: i64) {
+    for proposal in book.take_proposals(|_| details.cloned()) {
+        notifier.apply(Input::Proposal(Box::new(proposal)), second(now));
     }
-    let all = incidents.all(&TIMEOUTS, second(now));
+    notifier.register(&NoEvents, second(now), &mut Vec::new());
+}
+
+/// Returns the beginning and the state of each incident, after the reports have arrived together.
+fn incidents(reports: &[AlertReport], now: i64) -> Vec<(Timestamp, &'static str)> {
+    incidents_after_batches([reports].into_iter(), now)
+}
+
+fn incidents_after_batches<'r>(
+    batches: impl Iterator<Item = &'r [AlertReport]>,
+    now: i64,
+) -> Vec<(Timestamp, &'static str)> {
+    let mut book = AlertBook::default();
+    let mut notifier = notifier(NODE);
+    for batch in batches {
+        batch.iter().for_each(|report| book.add(report, second(now)));
+        propose(&mut book, Some(&AlertDetails::default()), &mut notifier, now);
+    }
+    let all = notifier.incidents(second(now));
     let mut states: Vec<_> = all.iter().map(|incident| (incident.case.episode.from, incident.state.name())).collect();
     states.sort_unstable();
     states
@@ -55,9 +86,10 @@ fn nodes_that_disagree_about_the_beginning_have_one_incident() {
 }
 
 #[test]
-fn an_alert_that_fires_again_is_a_new_incident_even_if_its_end_arrives_late() {
+fn an_alert_that_fires_again_is_a_new_incident_unless_its_end_arrives_after_that() {
     let reports = [firing(0, 0), firing(60, 60), resolved(0, 30)];
     assert_eq!(incidents(&reports, 70), [(second(0), "resolved"), (second(60), "open")]);
+    assert_eq!(incidents_after_batches(reports.chunks(1), 70), [(second(0), "open")]);
 }
 
 #[test]
@@ -83,9 +115,7 @@ fn alerted(node: NodeId, details: Option<&AlertDetails>) -> Notifier {
     let mut notifier = notifier(node);
     let mut book = AlertBook::default();
     book.add(&firing(0, 0), second(0));
-    for case in book.changed_cases(|_| details.cloned()) {
-        notifier.apply(Input::Case(case), second(0));
-    }
+    propose(&mut book, details, &mut notifier, 0);
     notifier
 }
 
@@ -100,6 +130,7 @@ struct Page {
 fn first_page(notifier: &mut Notifier) -> Option<Page> {
     (0..3_600).find_map(|now| {
         let mut effects = Vec::new();
+        notifier.register(&NoEvents, second(now), &mut Vec::new());
         notifier.handle(Input::Wake, second(now), &mut effects);
         let Some(Effect::Send { receiver, id, .. }) = effects.pop() else { return None };
         let mut records = Vec::new();
@@ -116,13 +147,18 @@ fn a_node_notifies_without_the_labels_after_a_wait_unless_another_has_notified()
     assert!((450..510).contains(&alone.second), "{}", alone.second);
 
     let details = AlertDetails { labels: [("team".to_owned(), "db".to_owned())].into(), ..AlertDetails::default() };
-    let routed = first_page(&mut alerted(NODE, Some(&details))).unwrap();
+    let mut labelled = alerted(NODE, Some(&details));
+    let routed = first_page(&mut labelled).unwrap();
     assert!(routed.receiver.starts_with("dba"), "{}", routed.receiver);
     let mut informed = alerted(edge, None);
+    let log = LogId { node: NODE, epoch: Epoch([0; 16]) };
+    let record = EventId { log, seq: 1, class: Class::Findings, offset: 0 };
+    let case = Case::clone(&labelled.incidents(second(0))[0].case);
+    for entry in [Entry::Labels(Box::new(Excerpt::of(&case))), Entry::State(Box::new(case))] {
+        informed.apply(Input::Entry(record, entry), second(0));
+    }
     for effect in routed.records {
         let Effect::Append(action) = effect else { continue };
-        let log = LogId { node: NODE, epoch: Epoch([0; 16]) };
-        let record = EventId { log, seq: 1, class: Class::Findings, offset: 0 };
         informed.apply(Input::Action(Recorded { record, action }), second(0));
     }
     assert!(first_page(&mut informed).is_none());
@@ -136,9 +172,7 @@ fn a_node_notifies_as_soon_as_it_has_the_labels() {
     let mut is_sent = |details: Option<AlertDetails>, from: i64| {
         let mut effects = Vec::new();
         book.relabel(|_| true);
-        for case in book.changed_cases(|_| details.clone()) {
-            notifier.apply(Input::Case(case), second(from));
-        }
+        propose(&mut book, details.as_ref(), &mut notifier, from);
         (from..from + 20).for_each(|now| notifier.handle(Input::Wake, second(now), &mut effects));
         effects.iter().any(|effect| matches!(effect, Effect::Send { .. }))
     };
@@ -188,5 +222,8 @@ proptest! {
         (reports, shuffled) in some_reports().prop_flat_map(|all| (Just(all.clone()), Just(all).prop_shuffle())),
     ) {
         prop_assert_eq!(incidents(&reports, 200), incidents(&shuffled, 200));
+        // What is recorded in between stays, so only the present must be the same.
+        let open = |incidents: Vec<(Timestamp, &str)>| incidents.iter().filter(|(_, state)| *state == "open").count();
+        prop_assert_eq!(open(incidents_after_batches(shuffled.chunks(1), 200)), open(incidents(&reports, 200)));
     }
 }

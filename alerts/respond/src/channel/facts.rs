@@ -36,6 +36,12 @@ pub(super) fn facts(outgoing: &Outgoing<'_>) -> Value {
     if !notice.assets.is_empty() {
         facts["assets"] = notice.assets.iter().map(asset).collect();
     }
+    if let Some(reason) = notice.reason {
+        facts["reason"] = reason.name().into();
+    }
+    if let Some(line) = &notice.line {
+        facts["line"] = line.as_str().into();
+    }
     facts
 }
 

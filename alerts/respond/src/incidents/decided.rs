@@ -2,6 +2,7 @@
 
 use vigil_model::Timestamp;
 
+use super::{Case, End, EndReason};
 use crate::action::{Decision, Recorded};
 
 /// An acknowledgement of an incident.
@@ -19,11 +20,12 @@ pub struct Resolved {
     /// The user; empty if a node resolved it.
     pub by: String,
     pub at: Timestamp,
+    pub reason: EndReason,
 }
 
 /// The outcome of the decisions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Decided {
+pub(crate) struct Decided {
     pub(super) acknowledged: Option<Acknowledged>,
     pub(super) resolved: Option<Resolved>,
     pub(super) assigned: Option<String>,
@@ -43,28 +45,36 @@ pub(super) struct Decided {
 }
 
 impl Decided {
-    /// Folds ordered decisions for an incident whose last evidence is at `to`, and which resolves itself after
-    /// `resolve_after` milliseconds without activity.
-    pub(super) fn of<'a>(
-        decisions: impl Iterator<Item = (&'a Recorded, &'a Decision)>,
-        to: Timestamp,
-        resolve_after: i64,
-        now: Timestamp,
-    ) -> Decided {
+    /// Folds ordered decisions.
+    pub(super) fn of<'a>(decisions: impl Iterator<Item = (&'a Recorded, &'a Decision)>, now: Timestamp) -> Decided {
         let mut decided = Decided::default();
         for (recorded, decision) in decisions {
             decided.decision(&recorded.action.by, recorded.action.at, decision);
         }
-        decided.let_time_pass(to, resolve_after, now);
+        if let Some(until) = decided.acknowledged.as_ref().and_then(|taken| taken.until).filter(|until| *until <= now) {
+            decided.acknowledged = None;
+            decided.woke = decided.woke.max(Some(until));
+        }
         decided
     }
 
-    /// Resolves an alert whose source says that it ended at this time, unless a person has decided otherwise.
-    pub(super) fn end(&mut self, at: Timestamp) {
-        if self.resolved.is_none() && self.reopened.is_none_or(|reopened| reopened < at) {
-            self.resolved = Some(Resolved { by: String::new(), at });
-            self.changed = self.changed.max(Some(at));
-        }
+    /// Returns how a case is resolved, if it is. Later evidence undoes a person's resolution, and a person can reopen
+    /// what has ended, unless its rule no longer raises it.
+    pub(crate) fn resolution(&self, case: &Case) -> Option<Resolved> {
+        let by_decision = self.resolved.clone().filter(|resolved| case.episode.due <= resolved.at);
+        let stands = |end: &End| case.has_lost_its_rule() || self.reopened.is_none_or(|reopened| reopened < end.at);
+        let end = case.ending.end().filter(stands);
+        by_decision.or(end.map(|End { at, reason }| Resolved { by: String::new(), at, reason }))
+    }
+
+    /// Returns when a person or a node last resolved it, unless somebody has reopened it.
+    pub(crate) fn resolved_at(&self) -> Option<Timestamp> {
+        self.resolved.as_ref().map(|resolved| resolved.at)
+    }
+
+    /// Returns when a case last had evidence, was opened, or became unattended.
+    pub(crate) fn fresh(&self, case: &Case) -> Timestamp {
+        [self.woke, self.referred_at].into_iter().flatten().fold(case.last_sign(), Timestamp::max)
     }
 
     fn decision(&mut self, by: &str, at: Timestamp, decision: &Decision) {
@@ -85,7 +95,9 @@ impl Decided {
             }
             Decision::Resolve => {
                 self.acknowledged = None;
-                self.resolved = Some(Resolved { by: by.to_owned(), at });
+                // A node resolves a problem that it no longer observes.
+                let reason = if by.is_empty() { EndReason::Recovered } else { EndReason::ByHand };
+                self.resolved = Some(Resolved { by: by.to_owned(), at, reason });
                 self.restarted = Some(at);
             }
             Decision::Reopen => {
@@ -109,18 +121,5 @@ impl Decided {
             Decision::Note => return,
         }
         self.changed = Some(at);
-    }
-
-    /// Applies time-based changes: later evidence reopens a resolved incident, and an acknowledgement may expire.
-    fn let_time_pass(&mut self, to: Timestamp, resolve_after: i64, now: Timestamp) {
-        self.resolved = self.resolved.take().filter(|resolved| to <= resolved.at);
-        let ran_out = self.acknowledged.as_ref().and_then(|taken| taken.until).filter(|until| *until <= now);
-        if let Some(until) = ran_out {
-            self.acknowledged = None;
-            // An expiry does not revive an incident that was over by then.
-            if until < self.woke.max(Some(to)).unwrap_or(to).plus_millis(resolve_after) {
-                self.woke = self.woke.max(Some(until));
-            }
-        }
     }
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use vigil_model::{EventId, IncidentId, NodeId, Timestamp};
 
-use super::{FIRST_PLACE, Incidents, names_of};
+use super::{FIRST_PLACE, Incidents};
 use crate::action::{ActionKey, ActionKind, Decision, Recorded};
 use crate::limits::{SITE_ACTIONS_MAX, SITE_CASES_SEARCHED_MAX, SITE_DECISIONS_MAX};
 
@@ -29,6 +29,14 @@ pub struct SiteIncidents {
 }
 
 impl SiteDecisions {
+    pub(super) fn all(&self) -> impl Iterator<Item = &Arc<Recorded>> {
+        self.0.values().flat_map(BTreeMap::values)
+    }
+
+    pub(super) fn has_one_on(&self, name: IncidentId) -> bool {
+        self.0.values().any(|decisions| on(decisions, name).next().is_some())
+    }
+
     /// Returns whether any decision was erased.
     pub(super) fn forget_erased(&mut self, is_erased: &impl Fn(&EventId) -> bool) -> bool {
         let mut has_changed = false;
@@ -65,14 +73,13 @@ impl Incidents {
 
     /// Returns the incidents with evidence from a site that were active since a time.
     pub fn of_site(&self, site: NodeId, since: Timestamp) -> SiteIncidents {
-        let recent = self.oldest.iter().rev().take_while(|(at, _)| *at >= since).take(SITE_CASES_SEARCHED_MAX);
-        let cases = recent.map(|(_, id)| &self.cases[id]);
+        let cases = self.ledger.active_since(since).take(SITE_CASES_SEARCHED_MAX);
         let mut found = SiteIncidents::default();
         for case in cases.filter(|case| case.episode.evidence.iter().any(|event| event.log.node == site)) {
-            if self.sole_site(case.episode.id) == Some(site) {
-                found.own.insert(case.episode.id);
+            let names: Vec<IncidentId> = case.names().collect();
+            if case.sole_site == Some(site) {
+                found.own.extend(&names);
             }
-            let names = names_of(&[case]);
             let needed = self.about(&names).filter(|it| it.author() != site && is_needed_by_site(&it.action.kind));
             let room = SITE_ACTIONS_MAX - found.actions.len();
             found.actions.extend(needed.take(room).map(|recorded| recorded.record));
@@ -82,8 +89,8 @@ impl Incidents {
 
     /// Returns the earliest time from `at` on at which a decision comes after those of the incident's site.
     pub(crate) fn after_site_decisions(&self, incident: IncidentId, at: Timestamp, now: Timestamp) -> Timestamp {
-        let cases: Vec<_> = self.cases_of(incident).iter().map(|id| &self.cases[id]).collect();
-        let times = self.decisions_of_sole_site(&names_of(&cases)).into_iter().map(|recorded| recorded.action.at);
+        let names: Vec<IncidentId> = self.case(&incident).into_iter().flat_map(|case| case.names()).collect();
+        let times = self.decisions_of_sole_site(&names).into_iter().map(|recorded| recorded.action.at);
         times.filter(|time| *time < super::latest_of_peer(now)).map(|time| Timestamp(time.0 + 1)).fold(at, Ord::max)
     }
 
@@ -91,22 +98,15 @@ impl Incidents {
         if self.site_decisions.0.is_empty() {
             return Vec::new();
         }
-        let site = names.first().and_then(|name| self.sole_site(*name));
+        let site = names.first().and_then(|name| self.case(name)?.sole_site);
         let Some(decisions) = site.and_then(|site| self.site_decisions.0.get(&site)) else { return Vec::new() };
-        let mut found = Vec::new();
-        for name in names {
-            let from_name = decisions.range((*name, (Timestamp::MIN, FIRST_PLACE))..);
-            found.extend(from_name.take_while(|((id, _), _)| id == name).map(|(_, recorded)| recorded));
-        }
-        found
+        names.iter().flat_map(|name| on(decisions, *name)).collect()
     }
+}
 
-    fn sole_site(&self, name: IncidentId) -> Option<NodeId> {
-        let cases = self.cases_of(name).into_iter().map(|id| &self.cases[&id]);
-        let mut sites = cases.filter(|case| !case.episode.withdrawn).map(|case| case.sole_site);
-        let first = sites.next()??;
-        sites.all(|site| site == Some(first)).then_some(first)
-    }
+fn on(decisions: &Decisions, name: IncidentId) -> impl Iterator<Item = &Arc<Recorded>> {
+    let from_name = decisions.range((name, (Timestamp::MIN, FIRST_PLACE))..);
+    from_name.take_while(move |((id, _), _)| *id == name).map(|(_, recorded)| recorded)
 }
 
 fn is_needed_by_site(kind: &ActionKind) -> bool {

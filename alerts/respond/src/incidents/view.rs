@@ -1,4 +1,4 @@
-//! Computes the current view of an incident: its merged ids, its state and its timeline.
+//! Computes the current view of an incident: its state and its timeline.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -6,21 +6,11 @@ use std::sync::Arc;
 use vigil_lifecycle::Phase;
 use vigil_model::{EventId, IncidentId, SilenceId, Timestamp};
 
-use super::decided::Decided;
-use super::{Acknowledged, Case, Ending, Incidents, Resolved, names_of};
+use super::{Acknowledged, Case, Decided, End, EndReason, Incidents, Resolved};
 use crate::action::{ActionKind, Recorded};
 use crate::escalation::{Link, Position, StepRecord};
-use crate::silence::Silence;
-
-/// Timeouts that change an incident's state, in milliseconds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct IncidentTimeouts {
-    /// An incident resolves itself this long after its last activity.
-    pub resolve_after: i64,
-    /// An incident that was never notified becomes historical this long after its last activity. `None` if no route has
-    /// a receiver.
-    pub late_after: Option<i64>,
-}
+use crate::limits::recent_since;
+use crate::silence::{ActiveSilence, silencing};
 
 /// The state of an incident.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,12 +19,8 @@ pub enum State {
     Open,
     /// A user has acknowledged it.
     Acknowledged(Acknowledged),
-    /// A user or node has resolved it.
+    /// It is over.
     Resolved(Resolved),
-    /// There was no new evidence for long enough.
-    Quiet,
-    /// Late data or an erasure removed its evidence, or its rule is no longer enabled.
-    Withdrawn,
     /// A silence covers it.
     Silenced {
         /// The silences that cover it, in ascending order.
@@ -49,7 +35,7 @@ pub enum State {
 impl State {
     /// Whether it is over.
     pub fn is_over(&self) -> bool {
-        matches!(self, State::Resolved(_) | State::Quiet | State::Withdrawn)
+        matches!(self, State::Resolved(_))
     }
 
     /// Returns the name of the state.
@@ -57,7 +43,7 @@ impl State {
         match self {
             State::Open => "open",
             State::Acknowledged(_) => "acknowledged",
-            State::Resolved(_) | State::Quiet | State::Withdrawn => "resolved",
+            State::Resolved(_) => "resolved",
             State::Silenced { .. } => "silenced",
             State::Historical => "historical",
         }
@@ -67,13 +53,10 @@ impl State {
 /// One incident, as of a time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Incident {
-    /// The smallest of its ids, which is the one displayed.
+    /// The id with which it was opened.
     pub id: IncidentId,
-    /// All its ids, in ascending order.
+    /// Its id and its aliases.
     pub names: Vec<IncidentId>,
-    /// The ids of its cases.
-    pub(crate) cases: BTreeSet<IncidentId>,
-    /// Its case. Of several under different ids, the one that starts first.
     pub case: Arc<Case>,
     pub state: State,
     /// The assignee.
@@ -84,7 +67,7 @@ pub struct Incident {
     pub taken_by: Vec<String>,
     /// Time of its last evidence, or of the last decision that changed its state.
     pub changed: Timestamp,
-    /// When its last evidence was due, or when it last became unattended. It is notified only while this is recent.
+    /// When its last evidence was due, or when it was opened or last became unattended.
     pub fresh: Timestamp,
     /// When it last became unattended again. Its escalation resumes then.
     pub(crate) woke: Option<Timestamp>,
@@ -99,6 +82,8 @@ pub enum TimelineEntry {
     Began(Timestamp),
     /// Event time of the last evidence.
     LastEvidence(Timestamp),
+    /// It has ended by itself.
+    Ended(End),
     /// An action by a user or node.
     Done(Arc<Recorded>),
 }
@@ -107,7 +92,7 @@ impl TimelineEntry {
     /// Returns the time of the entry.
     pub fn at(&self) -> Timestamp {
         match self {
-            TimelineEntry::Began(at) | TimelineEntry::LastEvidence(at) => *at,
+            TimelineEntry::Began(at) | TimelineEntry::LastEvidence(at) | TimelineEntry::Ended(End { at, .. }) => *at,
             TimelineEntry::Done(recorded) => recorded.action.at,
         }
     }
@@ -115,17 +100,31 @@ impl TimelineEntry {
 
 impl Incidents {
     /// Returns the incident that has this id or alias.
-    pub fn incident(&self, name: &IncidentId, terms: &IncidentTimeouts, now: Timestamp) -> Option<Incident> {
-        self.named(std::iter::once(name), terms, now).pop()
+    pub fn incident(&self, name: &IncidentId, now: Timestamp) -> Option<Incident> {
+        self.named(std::iter::once(name), now).pop()
     }
 
-    /// Returns every incident once, ordered by the id of its first case.
-    pub fn all(&self, terms: &IncidentTimeouts, now: Timestamp) -> Vec<Incident> {
-        self.named(self.cases.keys(), terms, now)
+    /// Returns every incident, ordered by id.
+    pub fn all(&self, now: Timestamp) -> Vec<Incident> {
+        let active = self.silences.active(now);
+        self.cases().map(|case| self.view(case, &active, now)).collect()
+    }
+
+    /// Like [`Incidents::all`], without those that have been over for a month.
+    pub fn recent(&self, now: Timestamp) -> Vec<Incident> {
+        let active = self.silences.active(now);
+        let all = self.cases().map(|case| self.view(case, &active, now));
+        all.filter(|it| !it.state.is_over() || it.changed.max(it.fresh) >= recent_since(now)).collect()
+    }
+
+    /// Returns the incidents that have had evidence, or were opened, since a time.
+    pub fn active_since(&self, since: Timestamp, now: Timestamp) -> Vec<Incident> {
+        let active = self.silences.active(now);
+        self.ledger.active_since(since).map(|case| self.view(case, &active, now)).collect()
     }
 
     /// Returns the incidents that an acknowledgement link is about, as far as this node knows them.
-    pub fn of_link(&self, link: &Link, terms: &IncidentTimeouts, now: Timestamp) -> Vec<Incident> {
+    pub fn of_link(&self, link: &Link, now: Timestamp) -> Vec<Incident> {
         let notices = || {
             self.actions.values().filter_map(|recorded| match &recorded.action.kind {
                 ActionKind::Attempt(notice) | ActionKind::Sent(notice) => Some((recorded, notice)),
@@ -146,35 +145,26 @@ impl Incidents {
                 names.extend(recorded.action.incidents());
             }
         }
-        self.named(names.iter(), terms, now)
+        self.named(names.iter(), now)
     }
 
     /// Returns the incidents that have one of these names, each once.
-    pub(crate) fn named<'n>(
-        &self,
-        wanted: impl Iterator<Item = &'n IncidentId>,
-        terms: &IncidentTimeouts,
-        now: Timestamp,
-    ) -> Vec<Incident> {
+    pub(crate) fn named<'n>(&self, wanted: impl Iterator<Item = &'n IncidentId>, now: Timestamp) -> Vec<Incident> {
         let active = self.silences.active(now);
         let mut seen = BTreeSet::new();
-        let mut incidents = Vec::new();
-        for id in wanted {
-            if seen.contains(id) {
-                continue;
-            }
-            let cases = self.cases_of(*id);
-            if cases.first().is_some_and(|first| !seen.contains(first)) {
-                seen.extend(cases.iter().copied());
-                incidents.push(self.view(cases, &active, terms, now));
-            }
-        }
-        incidents
+        let cases = wanted.filter_map(|name| self.ledger.case(*name)).filter(|case| seen.insert(case.episode.id));
+        cases.map(|case| self.view(case, &active, now)).collect()
     }
 
-    /// Returns the ids of the cases of the incident that has this name.
-    pub(crate) fn cases_of(&self, name: IncidentId) -> BTreeSet<IncidentId> {
-        self.names.cases_of(name)
+    /// Returns what has been decided about a case.
+    pub(crate) fn decided(&self, case: &Case, now: Timestamp) -> Decided {
+        Decided::of(self.decisions(&Vec::from_iter(case.names()), now), now)
+    }
+
+    /// Whether a case was detected too late, and nothing has made it news since.
+    pub(crate) fn is_historical(&self, case: &Case, decided: &Decided) -> bool {
+        let is_woken = decided.woke.is_some() || !decided.referred.is_empty();
+        case.late && !is_woken && !self.is_announced(&Vec::from_iter(case.names()))
     }
 
     /// Whether an action about the incident is dated after `now`, and so may take effect later.
@@ -200,119 +190,38 @@ impl Incidents {
             }
             moments.push(TimelineEntry::Done(recorded.clone()));
         }
+        // A decision that has resolved it is listed already.
+        let is_cause = |end: &End| matches!(&incident.state, State::Resolved(resolved) if resolved.at == end.at);
+        moments.extend(incident.case.ending.end().filter(is_cause).map(TimelineEntry::Ended));
         moments.sort_by_key(TimelineEntry::at);
         moments
     }
 
-    fn view(
-        &self,
-        ids: BTreeSet<IncidentId>,
-        active: &[(SilenceId, Timestamp, &Silence)],
-        terms: &IncidentTimeouts,
-        now: Timestamp,
-    ) -> Incident {
-        let cases: &[_] = &Vec::from_iter(ids.iter().map(|id| &self.cases[id]));
-        let names = names_of(cases);
-        let first = cases.iter().min_by_key(|case| {
-            let episode = &case.episode;
-            (is_withdrawn(case, cases), case.late, episode.from, episode.id)
-        });
-        let case = continued(first.expect("a name without a case is no incident"), cases);
-        let to = case.episode.due;
-        let mut decided = Decided::of(self.decisions(&names, now), to, terms.resolve_after, now);
-        if let Ending::Ended(at) = case.ending {
-            decided.end(at);
-        }
-        let fresh = decided.woke.max(decided.referred_at).map_or(to, |woke| woke.max(to));
-        let changed = decided.changed.map_or(to, |changed| changed.max(to));
-        let assigned = decided.assigned.clone();
-        let referred = decided.referred.clone();
-        let taken_by = decided.taken_by.clone();
-        let Decided { woke, restarted, .. } = decided;
-        let mut state = if is_withdrawn(&case, cases) {
-            State::Withdrawn
-        } else {
-            let is_quiet = case.ending != Ending::WhenReported && now >= fresh.plus_millis(terms.resolve_after);
-            state(decided, is_quiet, cases, active)
-        };
-        let is_old = terms.late_after.is_some_and(|late| now > fresh.plus_millis(late));
-        // An incident that was over before its events arrived is shown for as long as if they had just happened.
-        let lasts = |from: Timestamp| from.plus_millis(terms.resolve_after);
-        let is_backfill = case.arrived.is_some_and(|arrived| arrived >= lasts(fresh) && now < lasts(arrived));
-        let is_history = (state == State::Open && (is_old || case.late)) || (state == State::Quiet && is_backfill);
-        // It does not become historical if it already has a notification or decision.
-        if is_history && self.about(&names).next().is_none() {
-            state = State::Historical;
-        }
-        Incident {
-            id: names[0],
-            names,
-            cases: ids,
-            case,
-            state,
-            assigned,
-            referred,
-            taken_by,
-            changed,
-            fresh,
-            woke,
-            restarted,
-        }
+    fn view(&self, case: &Arc<Case>, active: &[ActiveSilence<'_>], now: Timestamp) -> Incident {
+        let names: Vec<IncidentId> = case.names().collect();
+        let decided = Decided::of(self.decisions(&names, now), now);
+        let state = self.state(case, &decided, active);
+        // Evidence that undoes an end may be older than that end, and must still count as news.
+        let resumed = case.filing.undone_end.map(|end| Timestamp(end.0.saturating_add(1)));
+        let ended = if let State::Resolved(resolved) = &state { Some(resolved.at) } else { None };
+        let changed = [decided.changed, resumed, ended].into_iter().flatten().fold(case.episode.due, Timestamp::max);
+        let fresh = decided.fresh(case);
+        let Decided { assigned, referred, taken_by, woke, restarted, .. } = decided;
+        let (id, case) = (case.episode.id, case.clone());
+        Incident { id, names, case, state, assigned, referred, taken_by, changed, fresh, woke, restarted }
     }
-}
 
-/// Late events can refute a shortfall piece by piece. Its rest then gets a new id, and is withdrawn only under that.
-fn is_withdrawn(case: &Case, cases: &[&Arc<Case>]) -> bool {
-    let episode = &case.episode;
-    let may_lack_events = case.alert.is_none() && (episode.count == 0 || !episode.unheard.is_empty());
-    let is_withdrawn_rest = |other: &&Arc<Case>| {
-        let rest = &other.episode;
-        rest.withdrawn && rest.from > episode.from && rest.due >= episode.due && rest.aliases.contains(&episode.id)
-    };
-    episode.withdrawn || (may_lack_events && cases.iter().any(is_withdrawn_rest))
-}
-
-/// Extends a case to the last evidence of the cases that continue it. If late counts show that a rule did not hold in
-/// an episode's first window, the rest is reported under a new id with the earlier one as an alias.
-fn continued(first: &Arc<Case>, cases: &[&Arc<Case>]) -> Arc<Case> {
-    let continues = |case: &&&Arc<Case>| {
-        let episode = &case.episode;
-        !episode.withdrawn
-            && !case.late
-            && episode.due >= first.episode.due
-            && episode.aliases.contains(&first.episode.id)
-    };
-    let mut case = Arc::clone(first);
-    if let Some(last) = cases.iter().filter(continues).max_by_key(|case| case.episode.due) {
-        let case = Arc::make_mut(&mut case);
-        case.episode.to = last.episode.to;
-        case.episode.due = last.episode.due;
-        if case.ending == Ending::WhenQuiet {
-            case.ending = last.ending;
-            case.lifecycle = last.lifecycle;
+    fn state(&self, case: &Case, decided: &Decided, active: &[ActiveSilence<'_>]) -> State {
+        if let Some(resolved) = decided.resolution(case) {
+            return State::Resolved(resolved);
         }
-    }
-    case
-}
-
-/// An incident ends when it is resolved or goes quiet, even while acknowledged.
-fn state(decided: Decided, is_quiet: bool, cases: &[&Arc<Case>], active: &[(SilenceId, Timestamp, &Silence)]) -> State {
-    if let Some(resolved) = decided.resolved {
-        return State::Resolved(resolved);
-    }
-    if is_quiet {
-        return State::Quiet;
-    }
-    if let Some(taken) = decided.acknowledged {
-        return State::Acknowledged(taken);
-    }
-    // A superseded case of an alert has no labels, and would pass every negative test.
-    let labelled = || cases.iter().filter(|case| !(case.episode.withdrawn && case.lacks_labels()));
-    let covering = active.iter().filter(|(_, _, silence)| labelled().any(|case| silence.covers(case)));
-    let (by, ends): (Vec<_>, Vec<_>) = covering.map(|(id, until, _)| (*id, *until)).unzip();
-    match ends.into_iter().max() {
-        Some(until) => State::Silenced { by, until },
-        None => State::Open,
+        if let Some(taken) = &decided.acknowledged {
+            return State::Acknowledged(taken.clone());
+        }
+        if let Some((by, until)) = silencing(active, case) {
+            return State::Silenced { by, until };
+        }
+        if self.is_historical(case, decided) { State::Historical } else { State::Open }
     }
 }
 
@@ -320,6 +229,11 @@ impl Incident {
     /// Returns the phase of its alert, unless it is over or has none.
     pub fn phase(&self) -> Option<Phase> {
         self.case.lifecycle.filter(|_| !self.state.is_over()).map(|lifecycle| lifecycle.phase())
+    }
+
+    /// Returns why it has ended, if it has.
+    pub fn end_reason(&self) -> Option<EndReason> {
+        if let State::Resolved(resolved) = &self.state { Some(resolved.reason) } else { None }
     }
 
     /// Returns the evidence, earliest first.

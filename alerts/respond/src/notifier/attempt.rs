@@ -2,9 +2,9 @@
 
 use vigil_model::{Hash, NoticeId, Timestamp};
 
-use super::delivery_state::{ATTEMPT, DeliveryState, Flight, FlightStage, TRIES_PER_TURN, Turn};
+use super::delivery_state::{DeliveryState, Flight, FlightStage, TRIES_PER_TURN};
 use super::topic::{PendingNotification, Thread, Topic};
-use super::{EVALUATION_INTERVAL_MAX, Effect, Notifier, render};
+use super::{Effect, Notifier, render};
 use crate::action::{ActionKind, NoticeRecord, NotifiedIncident};
 use crate::incidents::Incident;
 
@@ -20,10 +20,11 @@ impl Notifier {
     ) {
         let notice_record = self.notice_record(topic, notification, delivery, rank, now);
 
-        // Retries within a turn are not recorded, unless an incident has joined: one without a recorded attempt would
-        // soon be suppressed as late.
+        // Retries within a turn are not recorded, unless an incident has joined: it is owed even if it ends meanwhile.
         let begins_turn = notice_record.tries.is_multiple_of(TRIES_PER_TURN);
-        let is_untried = |incident: &&Incident| !self.incidents.was_tried(&incident.names, &topic.receiver);
+        let is_untried = |incident: &&Incident| {
+            self.incidents.first_tried_after(&incident.names, &topic.receiver, Timestamp::MIN).is_none()
+        };
         if begins_turn || notification.incidents.iter().any(is_untried) {
             self.append(ActionKind::Attempt(notice_record.clone()), "", now, effects);
         }
@@ -34,30 +35,6 @@ impl Notifier {
         let first = self.incidents.name_at(names, &notice_record.thread, &notice_record.via).map(str::to_owned);
         effects.push(Effect::Send { receiver: notice_record.via.clone(), first, id: notice_record.notice, notice });
         delivery.flight = Some(Flight { notice_record, since: now, stage: FlightStage::Sending, follow_up: None });
-    }
-
-    /// Records an attempt in advance if the channel's pace holds an incident back until it would count as late.
-    pub(super) fn reserve(
-        &self,
-        topic: &Topic,
-        notification: &PendingNotification<'_>,
-        delivery: &mut DeliveryState,
-        turn: Turn,
-        now: Timestamp,
-        effects: &mut Vec<Effect>,
-    ) {
-        let is_held = turn.rank == 0 && self.pacer.earliest(self.via(topic, now), now, 0) > now;
-        let awaits_record = delivery.reserved_at.is_some_and(|at| now < at.plus_millis(ATTEMPT));
-        let is_at_risk = |incident: &&Incident| {
-            let late_at = incident.fresh.plus_millis(self.settings.page_within);
-            late_at < turn.at.plus_millis(EVALUATION_INTERVAL_MAX)
-                && !self.incidents.was_tried(&incident.names, &topic.receiver)
-        };
-        if is_held && !awaits_record && notification.incidents.iter().any(is_at_risk) {
-            delivery.reserved_at = Some(now);
-            let notice_record = self.notice_record(topic, notification, delivery, turn.rank, now);
-            self.append(ActionKind::Attempt(notice_record), "held back by the receiver's rate limit", now, effects);
-        }
     }
 
     fn notice_record(

@@ -26,8 +26,6 @@ pub(super) struct DeliveryState {
     pub(super) flight: Option<Flight>,
     /// When this node may retry after a failure.
     pub(super) next_try: Option<Timestamp>,
-    /// When this node last recorded that the notification waits for a rate limit.
-    pub(super) reserved_at: Option<Timestamp>,
 }
 
 /// A member's claim that it is delivering the notification.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use vigil_model::Timestamp;
+use vigil_model::{Timestamp, TopicId};
 
 use super::messages::MessageKind;
 use super::survey::NotificationKind;
@@ -19,13 +19,18 @@ const ROTATE_EVERY: i64 = 60_000;
 impl Notifier {
     /// Returns the first channel of a topic that is not known to fail.
     pub(super) fn via<'r>(&'r self, topic: &'r Topic, now: Timestamp) -> &'r str {
+        // Any other channel has had the resolution already.
+        if let Some(holder) = self.awaiting_resolution(topic, now).filter(|_| topic.only_closes()) {
+            return holder;
+        }
         let mut willing = self.candidates(topic, now);
         willing.retain(|via| !self.refuses(topic, via, now) && !self.has_lost(topic, via));
         if willing.is_empty() {
             // It is tried again when its refusal has expired.
             return &topic.receiver;
         }
-        let is_resolution = topic.message == Some(MessageKind::Resolution) || self.awaiting_resolution(topic).is_some();
+        let is_resolution =
+            topic.message == Some(MessageKind::Resolution) || self.awaiting_resolution(topic, now).is_some();
         if is_resolution && self.keeps_alerts_open(willing[0]) {
             return willing[0];
         }
@@ -64,8 +69,10 @@ impl Notifier {
         if topic.reports_broken_paging {
             candidates.extend(settings.stand_ins());
         }
-        if let Some(holder) = self.awaiting_resolution(topic) {
-            candidates.sort_by_key(|via| *via != holder);
+        if let Some(holder) = self.awaiting_resolution(topic, now) {
+            // The receiver, or its fallback, may have been removed since.
+            candidates.retain(|via| *via != holder && settings.receivers.contains_key(*via));
+            candidates.insert(0, holder);
         }
         candidates
     }
@@ -75,13 +82,18 @@ impl Notifier {
     }
 
     /// Returns the channel that has the thread that is to be closed: a paging service, or else the first.
-    fn awaiting_resolution(&self, topic: &Topic) -> Option<&str> {
-        let mut kinds = topic.entries.iter().map(|entry| &entry.kind);
-        if !kinds.all(|kind| matches!(kind, NotificationKind::Resolved | NotificationKind::Nothing(_))) {
+    fn awaiting_resolution(&self, topic: &Topic, now: Timestamp) -> Option<&str> {
+        if !topic.entries.iter().all(|entry| entry.is_end() || matches!(entry.kind, NotificationKind::Nothing(_))) {
             return None;
         }
-        let arrived = self.sent_in_open_threads(topic).filter(|sent| !self.follow_ups.is_undeliverable(sent));
-        arrived.map(|sent| sent.via.as_str()).min_by_key(|via| !self.keeps_alerts_open(via))
+        let thread = topic.to_close()?.thread;
+        let arrived = self
+            .incidents
+            .sent_in(&thread)
+            .map(|(_, sent)| sent)
+            .filter(|sent| !self.follow_ups.is_undeliverable(sent));
+        let holders = arrived.map(|sent| sent.via.as_str()).filter(|via| self.settings.wants_resolved(via));
+        holders.filter(|via| !self.incidents.is_closed(thread, via, now)).min_by_key(|via| !self.keeps_alerts_open(via))
     }
 
     fn sent_in_open_threads(&self, topic: &Topic) -> impl Iterator<Item = &NoticeRecord> {
@@ -118,9 +130,14 @@ impl Notifier {
         self.refuses(topic, &topic.receiver, now) && self.refuses(topic, self.via(topic, now), now)
     }
 
-    /// Resolves the incidents about the outage of a channel that has just accepted a message.
-    pub(super) fn end_outage(&self, via: &str, now: Timestamp, effects: &mut Vec<Effect>) {
-        let incidents = self.incidents.named(Case::recent_outages(via, now).iter(), &self.settings.terms(), now);
+    /// Resolves the incidents about a channel that has just accepted a message of a topic.
+    pub(super) fn end_outage(&self, topic: TopicId, via: &str, now: Timestamp, effects: &mut Vec<Effect>) {
+        let mut names = Case::recent_outages(via, now).to_vec();
+        // It may refuse only some messages, or only some members.
+        if !self.obstacles.has_other_refusal(topic, via, self.me) {
+            names.extend(Case::recent_refusals(via, now));
+        }
+        let incidents = self.incidents.named(names.iter(), now);
         for incident in incidents.iter().filter(|incident| !incident.state.is_over()) {
             let resolution = ActionKind::Incident(incident.id, Decision::Resolve);
             self.append(resolution, "it accepts notifications again", now, effects);

@@ -33,7 +33,6 @@ struct BatchKey<'s> {
     owner: Option<&'s str>,
     /// They report a gap. If their own escalation reported it again, they would never end.
     are_about_gap: bool,
-    lack_labels: bool,
 }
 
 struct Batch {
@@ -58,7 +57,7 @@ impl Notifier {
             if let State::Acknowledged(acknowledged) = &incident.state {
                 wake_at = earliest(wake_at, acknowledged.until);
             }
-            if roster.in_step && matches!(incident.state, State::Quiet | State::Resolved(_)) {
+            if roster.in_step && incident.state.is_over() {
                 self.steps.note_end(incident);
             }
             if self.awaits_catching_up(incident)
@@ -113,7 +112,7 @@ impl Notifier {
         let lacks_target = matches!(plan.gap, Some(Gap::Unreachable | Gap::NoPolicy))
             // Another member may have the event or the page that names the owner.
             || plan.skipped.contains(&Skipped::NoOwner);
-        let lacks = usize::from(lacks_target) + usize::from(key.lack_labels);
+        let lacks = usize::from(lacks_target);
         let place = roster.place(&self.me, &roster.order_of_ids());
         let patience = policies::ESCALATION.wait(Place { lacks, ..place }).millis();
         Batch { plan, patience, incidents: Vec::new() }
@@ -141,7 +140,7 @@ impl Notifier {
                 incidents: incidents.to_vec(),
             };
             // It counts before it is in the log, so that a node with a full disk still pages.
-            self.steps.add(&record, self.me, now);
+            self.steps.add(&record, now);
             self.append(ActionKind::Escalated(record), "", now, effects);
         }
     }
@@ -150,7 +149,7 @@ impl Notifier {
     pub(super) fn note_for_escalation(&mut self, recorded: &Recorded, now: Timestamp) {
         let at = self.local_time(recorded, now);
         match &recorded.action.kind {
-            ActionKind::Escalated(step) => self.steps.add(step, recorded.author(), at),
+            ActionKind::Escalated(step) => self.steps.add(step, at),
             ActionKind::Sent(sent) => self.steps.note_sent(sent, at),
             ActionKind::Failed(failure) => self.steps.note_failure(&failure.via, at),
             _ => {}
@@ -169,7 +168,7 @@ impl Notifier {
 }
 
 fn batch_key<'s>(escalation: &'s Escalation, stage: Stage, owner: Option<&'s str>, survey: &Survey) -> BatchKey<'s> {
-    let Incident { id, case, .. } = &survey.incidents[escalation.incident];
+    let Incident { case, .. } = &survey.incidents[escalation.incident];
     BatchKey {
         policy: &escalation.policy,
         route: escalation.route,
@@ -178,7 +177,6 @@ fn batch_key<'s>(escalation: &'s Escalation, stage: Stage, owner: Option<&'s str
         severity: case.episode.severity,
         owner,
         are_about_gap: case.is_about_gap(),
-        lack_labels: survey.unlabelled.contains(id),
     }
 }
 

@@ -37,7 +37,7 @@ impl Notifier {
     pub(super) fn queue_explanation(&mut self, case: &Case, now: Timestamp) {
         let episode = &case.episode;
         let is_recent = episode.due >= now.plus_millis(-self.settings.page_within);
-        if !self.settings.explain || !is_recent || self.incidents.knows(&episode.id) {
+        if !self.settings.explain || !is_recent || case.names().any(|name| self.incidents.case(&name).is_some()) {
             return;
         }
         self.unexplained.0.insert((Reverse(episode.severity), episode.id), Waiting::ForNotification { since: now });

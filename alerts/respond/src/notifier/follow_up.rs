@@ -16,7 +16,7 @@ use super::{Effect, Notifier, earliest, render};
 use crate::action::{Failure, FollowUp, NoticeRecord};
 use crate::channel::RecipientKey;
 use crate::incidents::{Incident, State};
-use crate::limits::INCIDENT_DAYS_MAX;
+use crate::limits::recent_since;
 use crate::notice::Status;
 use crate::settings::Receiver;
 
@@ -99,7 +99,7 @@ impl FollowUps {
     }
 
     pub(super) fn forget(&mut self, now: Timestamp) {
-        let oldest = now.plus_millis(-INCIDENT_DAYS_MAX * 86_400_000);
+        let oldest = recent_since(now);
         self.mails.retain(|_, mail| mail.since >= oldest);
         self.acknowledgements.retain(|_, at| *at >= oldest);
         self.losses.retain(|_, loss| loss.known_at >= oldest);
@@ -213,7 +213,7 @@ impl Notifier {
     /// Returns the incidents that were notified in a thread, most severe first.
     pub(super) fn incidents_of(&self, thread: &NoticeId, now: Timestamp) -> Vec<Incident> {
         let notified = self.incidents.sent_in(thread).flat_map(|(_, sent)| &sent.notified);
-        let mut incidents = self.incidents.named(notified.map(|it| &it.incident), &self.settings.terms(), now);
+        let mut incidents = self.incidents.named(notified.map(|it| &it.incident), now);
         incidents.sort_by_key(|incident| (Reverse(incident.case.episode.severity), incident.case.episode.from));
         incidents
     }

@@ -69,7 +69,7 @@ impl Envelope {
         Topic {
             message: Some(self.kind),
             lost_by: self.lost_by.clone(),
-            ..Topic::new(self.topic, 0, self.channel.clone())
+            ..Topic::new(self.topic, None, self.channel.clone())
         }
     }
 
@@ -116,7 +116,7 @@ impl Notifier {
         let why = match &outcome {
             Outcome::Delivered(handle) => {
                 self.obstacles.note_success(envelope.topic, via);
-                self.end_outage(via, now, effects);
+                self.end_outage(envelope.topic, via, now, effects);
                 if let Some(accepted) = self.await_receipt(&record, handle, self.me, now, now) {
                     accepted.message = Some(KeptMessage { envelope: envelope.clone(), notice });
                 }

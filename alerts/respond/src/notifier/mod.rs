@@ -2,12 +2,12 @@
 //! inputs and the time into effects.
 //!
 //! ```text
-//! episodes, actions, roster, outcomes ──► Notifier ──► append this record │ send this notification
+//! proposals, records, roster, outcomes ──► Notifier ──► append this record │ send this notification
 //! ```
-//! Every decision is made from the whole current state, so each attempt checks again whether the incident was notified,
-//! acknowledged, silenced or resolved. State lost in a crash is recomputed.
+//! It works from what it owes. An open incident is owed to each receiver that its routes lead to, for as long as that
+//! receiver has not heard of it. Its end is owed to whoever has. Both follow from the records, so each attempt checks
+//! again whether the incident was notified, acknowledged, silenced or resolved, and a crash loses nothing.
 
-mod assets;
 mod attempt;
 mod delivery_state;
 mod detours;
@@ -16,7 +16,7 @@ mod escalate;
 mod explanations;
 mod follow_up;
 mod handovers;
-mod label_waits;
+mod leads;
 mod lost_uplink;
 mod messages;
 mod mutes;
@@ -25,21 +25,19 @@ mod obstacles;
 mod outcome;
 mod pacing;
 mod receipts;
+mod recording;
 mod render;
 mod replies;
 mod standby;
 mod steps;
 mod survey;
-mod takeover;
 mod topic;
 mod untold;
 mod why;
 mod withheld;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
-use vigil_assets::Inventory;
 use vigil_model::{ClusterId, EventId, IncidentId, NodeId, NoticeId, Timestamp, TopicId};
 use vigil_turns::Roster;
 
@@ -56,12 +54,12 @@ pub(crate) use standby::channel_hash;
 pub use withheld::{Withheld, WithheldReason};
 
 use crate::action::{Action, ActionKind, Recorded};
-use crate::incidents::{Case, Incident, Incidents, TimelineEntry};
+use crate::incidents::{Entry, Incident, Incidents, TimelineEntry};
 use crate::notice::Notice;
+use crate::registrar::{Proposal, Registrar};
 use crate::settings::{Receiver, Settings};
 use delivery_state::{ATTEMPT, ATTEMPT_BY_MAIL, DeliveryState, STALE, Turn, TurnQuery};
 use follow_up::FollowUps;
-use label_waits::LabelWaits;
 use obstacles::Obstacles;
 use pacing::Pacer;
 use steps::Steps;
@@ -70,11 +68,12 @@ use topic::{PendingNotification, Topic};
 
 /// An input to the notifier.
 #[derive(Clone, Debug)]
+#[expect(clippy::large_enum_variant, reason = "most inputs are actions")]
 pub enum Input {
-    /// A new or changed episode from detection.
-    Case(Case),
-    /// An incident that a node reports on its own. It is merged with other reports.
-    Report(Case),
+    /// A new or changed episode. [`Notifier::register`] decides what becomes of it.
+    Proposal(Box<Proposal>),
+    /// A record about an incident from any log, including this node's, with its id.
+    Entry(EventId, Entry),
     /// An action from a record of class `findings` in any log, including this node's.
     Action(Recorded),
     /// The members and their reachability. Nothing is sent before the first one: provide it once the logs on disk have
@@ -89,6 +88,8 @@ pub enum Input {
 pub enum Effect {
     /// Append this record to the node's own log. It comes back as [`Input::Action`].
     Append(Action),
+    /// Append this record too. It counts already, so that a node with a full disk still pages.
+    Record(Entry),
     /// Make one attempt to notify a receiver, and report the outcome to [`Notifier::handle_outcome`].
     Send {
         /// The id of its channel.
@@ -110,8 +111,8 @@ pub struct Notifier {
     pacer: Pacer,
     follow_ups: FollowUps,
     settings: Settings,
-    inventory: Arc<Inventory>,
     incidents: Incidents,
+    registrar: Registrar,
     roster: Option<Roster>,
     catching_up_since: Option<Timestamp>,
     cover: Cover,
@@ -124,12 +125,13 @@ pub struct Notifier {
     steady: BTreeSet<IncidentId>,
     /// The incidents that an evaluation surveys, so that its cost does not grow with history. See [`Survey::unsettled`].
     unsettled: BTreeSet<IncidentId>,
-    label_waits: LabelWaits,
     uplink: lost_uplink::Uplink,
     unexplained: explanations::Unexplained,
     steps: Steps,
     steps_due_since: escalate::DueSince,
     last_evaluation: Timestamp,
+    /// When to look next for records that have expired.
+    forget_at: Timestamp,
     wake_at: Option<Timestamp>,
 }
 
@@ -137,6 +139,8 @@ pub struct Notifier {
 const EVALUATION_INTERVAL_MIN: i64 = 250;
 /// Maximum milliseconds until an expired acknowledgement or the end of quiet hours is noticed.
 const EVALUATION_INTERVAL_MAX: i64 = 60_000;
+/// Milliseconds between two searches for records that have expired.
+const FORGET_EVERY: i64 = 3_600_000;
 /// Milliseconds to wait for a "sent" record to appear in the log before writing it again.
 const RECORDED_WITHIN: i64 = 60_000;
 
@@ -149,8 +153,8 @@ impl Notifier {
             pacer: Pacer::new(&settings),
             follow_ups: FollowUps::default(),
             settings,
-            inventory: Arc::default(),
             incidents: Incidents::default(),
+            registrar: Registrar::default(),
             roster: None,
             catching_up_since: None,
             cover: Cover::new(),
@@ -160,12 +164,12 @@ impl Notifier {
             unconfirmed: BTreeMap::new(),
             steady: BTreeSet::new(),
             unsettled: BTreeSet::new(),
-            label_waits: LabelWaits::default(),
             uplink: lost_uplink::Uplink::default(),
             unexplained: explanations::Unexplained::default(),
             steps: Steps::default(),
             steps_due_since: BTreeMap::new(),
             last_evaluation: Timestamp::MIN,
+            forget_at: Timestamp::MIN,
             wake_at: None,
         }
     }
@@ -180,6 +184,7 @@ impl Notifier {
         self.pacer.configure(&settings);
         self.settings = settings;
         self.obstacles.forget_refusals();
+        self.registrar.review_all(now);
         self.unsettle_all();
         self.schedule_evaluation(now);
     }
@@ -223,56 +228,50 @@ impl Notifier {
         self.catching_up_since.is_some_and(|since| incident.case.episode.from <= since)
     }
 
-    /// Says how far detection has got, for a shell in which actions can overtake the cases that they are about.
-    pub fn set_detected_until(&mut self, time: Timestamp) {
-        self.incidents.detected_until = Some(time);
-    }
-
     /// Applies an input, and leaves the evaluation to the next call of [`Notifier::handle`].
-    pub fn apply(&mut self, mut input: Input, now: Timestamp) {
+    pub fn apply(&mut self, input: Input, now: Timestamp) {
         self.follow_clock(now);
-        if let Input::Case(case) | Input::Report(case) = &mut input {
-            case.assets = case.find_assets(&self.inventory);
-        }
-        let is_relevant = self.may_change_a_decision(&input);
-        if is_relevant {
-            // Before the input is applied, while the incident still has its old cases.
-            self.unsettle(&input);
-        }
         match input {
-            Input::Case(case) => {
-                self.queue_explanation(&case, now);
-                self.incidents.see(case);
+            Input::Proposal(proposal) => self.propose(*proposal, now),
+            Input::Entry(record, entry) => self.enter(Some(record), entry, now),
+            Input::Action(recorded) => {
+                self.note_action_on_incidents(&recorded, now);
+                self.apply_action(recorded, now);
             }
-            Input::Report(case) => {
-                self.note_relayed_report(&case, now);
-                self.incidents.report(case);
-            }
-            Input::Action(recorded) => self.apply_action(recorded, now),
-            Input::Roster(roster) => {
-                if let Some(old) = &self.roster {
-                    self.uplink.note_roster(old, &roster, now);
-                }
-                self.roster = Some(roster);
-            }
+            Input::Roster(roster) => self.set_roster(roster, now),
             Input::Wake => {}
         }
-        if is_relevant {
+    }
+
+    fn set_roster(&mut self, roster: Roster, now: Timestamp) {
+        let old = self.roster.as_ref();
+        // Round-trip times and lag only affect the turns for notifications that are due.
+        let has_other_members = old.is_none_or(|old| old.members != roster.members);
+        let affects_turns = old != Some(&roster) && self.deliveries.values().any(DeliveryState::is_due);
+        if has_other_members || old.is_some_and(|old| old.in_step != roster.in_step) {
+            self.registrar.review_waiting(now);
+        }
+        match old {
+            Some(old) => self.uplink.note_roster(old, &roster, now),
+            None => self.registrar.facts.started = Some(now),
+        }
+        self.roster = Some(roster);
+        if has_other_members || affects_turns {
             self.schedule_evaluation(now);
         }
     }
 
     /// Applies an action of a restricted member; see [`Incidents::act_for_site`].
     pub fn apply_for_site(&mut self, recorded: Recorded, now: Timestamp) {
-        self.unsettled.extend(recorded.action.incidents());
+        self.note_action_on_incidents(&recorded, now);
         self.incidents.act_for_site(recorded);
-        self.schedule_evaluation(now);
     }
 
     /// Forgets the silences and decisions whose records were erased, and returns whether there were any.
     pub fn forget_erased(&mut self, is_erased: impl Fn(&EventId) -> bool, now: Timestamp) -> bool {
         let has_changed = self.incidents.forget_erased(&is_erased);
         if has_changed {
+            self.registrar.review_all(now);
             self.unsettle_all();
             self.schedule_evaluation(now);
         }
@@ -284,6 +283,9 @@ impl Notifier {
         if now < self.last_evaluation {
             self.pacer.reset();
             self.uplink = lost_uplink::Uplink::default();
+            self.incidents.ledger.clock_went_back(now);
+            self.registrar.clock_went_back(&self.settings, now);
+            self.forget_at = self.forget_at.min(now.plus_millis(FORGET_EVERY));
             self.unsettle_all();
             self.steps.clock_went_back(now);
             self.last_evaluation = now;
@@ -291,42 +293,8 @@ impl Notifier {
         }
     }
 
-    /// Includes the incidents that `input` is about in the next evaluation.
-    fn unsettle(&mut self, input: &Input) {
-        match input {
-            Input::Case(case) | Input::Report(case) => {
-                self.unsettled.insert(case.episode.id);
-                // All its present cases, because the new version may split the incident.
-                self.unsettled.extend(self.incidents.cases_of(case.episode.id));
-            }
-            Input::Action(recorded) => {
-                self.unsettled.extend(recorded.action.incidents());
-                self.unsettled.extend(Case::opened_by(recorded).map(|case| case.episode.id));
-            }
-            Input::Roster(_) | Input::Wake => {}
-        }
-    }
-
     fn unsettle_all(&mut self) {
         self.unsettled = self.incidents.cases().map(|case| case.episode.id).collect();
-    }
-
-    /// An evaluation visits every unsettled incident, so frequent inputs that change nothing do not trigger one.
-    fn may_change_a_decision(&self, input: &Input) -> bool {
-        match input {
-            Input::Wake => false,
-            Input::Case(case) => {
-                let is_steady = self.steady.contains(&case.episode.id);
-                !is_steady || !self.incidents.only_goes_on(case)
-            }
-            Input::Roster(new) => match &self.roster {
-                None => true,
-                Some(old) if old.members != new.members => true,
-                // Round-trip times and lag only affect the turns for notifications that are due.
-                Some(old) => old != new && self.deliveries.values().any(DeliveryState::is_due),
-            },
-            Input::Report(_) | Input::Action(_) => true,
-        }
     }
 
     /// Returns when to send [`Input::Wake`] if no other input comes first.
@@ -341,8 +309,13 @@ impl Notifier {
 
     /// Returns all incidents in their current state.
     pub fn incidents(&self, now: Timestamp) -> Vec<Incident> {
-        let all = self.incidents.all(&self.settings.terms(), now);
+        let all = self.incidents.all(now);
         all.into_iter().map(|incident| self.settings.with_readable_title(incident)).collect()
+    }
+
+    /// Like [`Notifier::incidents`], without those that have been over for a month.
+    pub fn recent_incidents(&self, now: Timestamp) -> Vec<Incident> {
+        self.incidents.recent(now).into_iter().map(|incident| self.settings.with_readable_title(incident)).collect()
     }
 
     /// Returns, for each incident, the incident that inhibits it, if any.
@@ -353,7 +326,7 @@ impl Notifier {
 
     /// Returns the incident with this id or alias, and its timeline.
     pub fn incident(&self, name: &IncidentId, now: Timestamp) -> Option<(Incident, Vec<TimelineEntry>)> {
-        let incident = self.incidents.incident(name, &self.settings.terms(), now)?;
+        let incident = self.incidents.incident(name, now)?;
         let timeline = self.incidents.timeline(&incident);
         Some((self.settings.with_readable_title(incident), timeline))
     }
@@ -445,12 +418,13 @@ impl Notifier {
     /// Evaluates all topics.
     fn evaluate(&mut self, now: Timestamp, effects: &mut Vec<Effect>) {
         self.last_evaluation = now;
-        self.incidents.forget(now);
+        if now >= self.forget_at {
+            self.incidents.forget(self.registrar.facts.oldest(now), now);
+            self.forget_at = now.plus_millis(FORGET_EVERY);
+        }
         self.obstacles.forget(now);
-        let surveyed = self.incidents.named(self.unsettled.iter(), &self.settings.terms(), now);
+        let surveyed = self.incidents.named(self.unsettled.iter(), now);
         let surveyed: Vec<_> = surveyed.into_iter().map(|it| self.settings.with_readable_title(it)).collect();
-        let reachable: Vec<NodeId> = self.reachable_peers().copied().collect();
-        self.label_waits.update(&surveyed, &self.incidents, &self.settings, self.me, &reachable, now);
         let survey = Survey::new(surveyed, self, now);
         self.follow_ups.forget(now);
         let follow_ups = self.follow_up_tasks(&survey.incidents, now);
@@ -460,8 +434,7 @@ impl Notifier {
             is_wanted || delivery.flight.is_some() || delivery.is_claimed(now)
         });
 
-        let mut wake_at = earliest(self.next_change_by_time(now), self.label_waits.next_end(now));
-        wake_at = earliest(wake_at, self.obstacles.next_change(now));
+        let mut wake_at = earliest(self.next_change_by_time(now), self.obstacles.next_change(now));
         wake_at = earliest(wake_at, self.escalate(&survey, now, effects));
         let mut decided = Vec::new();
         for topic in pacing::most_severe_first(&survey) {
@@ -531,9 +504,7 @@ impl Notifier {
         }
 
         // Is it due?
-        let not_before = self.after_head_start(&notification, survey, pending_since);
-        let not_before =
-            not_before.plus_millis(self.cut_off_wait(&notification)).max(self.doubted_until(topic.id, &notification));
+        let not_before = self.not_before(topic, &notification);
         if now < not_before {
             delivery.due_since = None;
             return Some(not_before);
@@ -544,7 +515,6 @@ impl Notifier {
         let via = self.via(topic, now);
         let turn = self.turn(&topic.id, delivery, via, now)?;
         if now < turn.at {
-            self.reserve(topic, &notification, delivery, turn, now, effects);
             return Some(turn.at);
         }
         if notification.thread.is_some_and(|thread| self.is_acknowledging(thread)) {
@@ -569,6 +539,17 @@ impl Notifier {
             due: delivery.due_since.unwrap_or(now),
             now,
         })
+    }
+
+    /// Returns the earliest time at which this node may send a notification.
+    fn not_before(&self, topic: &Topic, notification: &PendingNotification<'_>) -> Timestamp {
+        let after_wait = notification.not_before.plus_millis(self.cut_off_wait(notification));
+        after_wait.max(self.doubted_until(topic.id, notification))
+    }
+
+    fn reachable_peers(&self) -> impl Iterator<Item = &NodeId> {
+        let members = self.roster.iter().flat_map(|roster| &roster.members);
+        members.filter(|(id, member)| member.reachable && **id != self.me).map(|(id, _)| id)
     }
 
     /// Returns the configured extra delay if this node reaches less than half of the members.

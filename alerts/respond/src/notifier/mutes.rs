@@ -8,6 +8,7 @@ use vigil_model::{Severity, Timestamp};
 use super::Notifier;
 use super::survey::may_inhibit;
 use crate::escalation::Skipped;
+use crate::silence::silencing;
 use crate::{Case, Incident, Inhibition, LabelMatcher, Route};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,8 +76,10 @@ impl Notifier {
     /// Returns all that hold a case back now, although one would be enough.
     pub fn mutes_of(&self, case: &Case, now: Timestamp) -> Vec<Mute> {
         let mut mutes = Vec::new();
-        for (id, until, silence) in self.incidents.silences().active(now) {
-            if silence.covers(case) {
+        let active = self.incidents.silences().active(now);
+        let (silencing, _) = silencing(&active, case).unwrap_or_default();
+        for (id, until, silence) in active {
+            if silencing.contains(&id) {
                 let period = Some((silence.from, until));
                 let covers = matching(&silence.tests);
                 mutes.push(Mute { kind: MuteKind::Silence, name: id.to_string(), covers, is_active: true, period });

@@ -85,6 +85,12 @@ impl Obstacles {
         })
     }
 
+    /// Whether a channel has recently refused another topic than this one, or another node.
+    pub(super) fn has_other_refusal(&self, topic: TopicId, via: &str, node: NodeId) -> bool {
+        let mut of_channel = self.topics.iter().filter(|((_, channel), _)| channel == via);
+        of_channel.any(|((of, _), obstacle)| obstacle.refused.keys().any(|refused| (*of, *refused) != (topic, node)))
+    }
+
     /// Returns when time alone next changes the answer of [`Obstacles::refuses`].
     pub(super) fn next_change(&self, now: Timestamp) -> Option<Timestamp> {
         self.topics.values().filter_map(Obstacle::others_try_until).filter(|until| *until > now).min()

@@ -88,7 +88,7 @@ impl Notifier {
         let topics: BTreeSet<TopicId> = in_flight.copied().filter(is_sending).collect();
         let flight = topics.first().and_then(|topic| self.deliveries.get(topic)?.flight.as_ref());
         if let (Outcome::Delivered(_), Some(flight)) = (&outcome, flight) {
-            self.end_outage(&flight.notice_record.via, now, effects);
+            self.end_outage(flight.notice_record.topic, &flight.notice_record.via, now, effects);
         }
         for topic in topics {
             self.end_flight(topic, outcome.clone(), now, effects);

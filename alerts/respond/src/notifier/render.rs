@@ -24,6 +24,7 @@ pub(super) fn bundle(id: NoticeId, mut notices: impl Iterator<Item = Notice>) ->
     let url = first.base_url.as_ref().map(|url| format!("{url}/incidents"));
     let mut bundle = Notice { id: id.to_string(), is_bundle: true, url, ..first };
     for notice in notices {
+        bundle.reason = bundle.reason.max(notice.reason);
         bundle.labels.retain(|name, value| notice.labels.get(name) == Some(value));
         bundle.assets = assets(bundle.assets.iter().chain(&notice.assets));
         bundle.incidents.extend(notice.incidents);
@@ -38,6 +39,7 @@ fn summary(notice_record: &NoticeRecord, incidents: &[&Incident], settings: &Set
     let worst = incidents.first().expect("a notification has incidents");
     let first = &worst.case.episode;
     let labels = || incidents.iter().map(|incident| &incident.case.labels);
+    let reason = incidents.iter().filter_map(|incident| incident.end_reason()).max();
     let episodes = || incidents.iter().map(|incident| &incident.case.episode);
     let is_belated = notice_record.status == Status::Firing && incidents.iter().all(|it| it.state.is_over());
     Notice {
@@ -45,12 +47,13 @@ fn summary(notice_record: &NoticeRecord, incidents: &[&Incident], settings: &Set
         thread: notice_record.thread.to_string(),
         incidents: incidents.iter().map(|incident| incident.id).collect(),
         status: notice_record.status,
+        reason: reason.filter(|_| notice_record.status == Status::Resolved),
         severity: first.severity,
         title: if is_belated { belated(&first.title) } else { first.title.clone() },
         rule: first.rule.clone(),
         description: worst.case.description.clone(),
         labels: common(labels()),
-        machines: machines(labels()),
+        machines: machines(incidents.iter().flat_map(|incident| incident.case.labels_by_host())),
         assets: assets(incidents.iter().flat_map(|incident| &incident.case.assets).map(|affected| &affected.asset)),
         from: episodes().map(|episode| episode.from).min().unwrap_or(first.from),
         to: episodes().map(|episode| episode.to).max().unwrap_or(first.to),

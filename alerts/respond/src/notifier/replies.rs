@@ -80,7 +80,7 @@ impl Notifier {
             precedes_reply && applied_at.is_none_or(|applied| at <= applied)
         };
         let notified = self.incidents.sent_in(&thread).filter(is_earlier).flat_map(|(_, sent)| &sent.notified);
-        self.incidents.named(notified.map(|it| &it.incident), &self.settings.terms(), now)
+        self.incidents.named(notified.map(|it| &it.incident), now)
     }
 
     fn takes_reply(&self, thread: NoticeId, reply: &Reply, now: Timestamp) -> bool {
@@ -98,7 +98,7 @@ impl Notifier {
     fn has_done(&self, incident: &Incident, action: &Action) -> bool {
         self.incidents.timeline(incident).iter().any(|entry| match entry {
             TimelineEntry::Done(done) => done.action.kind == action.kind && done.action.note == action.note,
-            TimelineEntry::Began(_) | TimelineEntry::LastEvidence(_) => false,
+            TimelineEntry::Began(_) | TimelineEntry::LastEvidence(_) | TimelineEntry::Ended(_) => false,
         })
     }
 }

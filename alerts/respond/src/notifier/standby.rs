@@ -62,7 +62,7 @@ impl Notifier {
     }
 
     pub(super) fn is_covered(&self, topic: &Topic, notification: &PendingNotification<'_>) -> bool {
-        if !self.is_route_covered(topic.route) || !self.is_channel_covered(&topic.receiver) {
+        if !topic.route.is_none_or(|route| self.is_route_covered(route)) || !self.is_channel_covered(&topic.receiver) {
             return false;
         }
         // Only this node knows what it has announced while it was cut off, so it also announces the end.

@@ -7,12 +7,12 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use vigil_model::{IncidentId, NodeId, Timestamp};
+use vigil_model::{IncidentId, Timestamp};
 
 use crate::action::NoticeRecord;
 use crate::escalation::{PageId, Policy, Position, Stage, StepRecord, person_of, recipient_of};
 use crate::incidents::{Incident, Incidents};
-use crate::limits::{INCIDENT_DAYS_MAX, INCIDENT_STEPS_MAX, INCIDENTS_MAX};
+use crate::limits::{INCIDENT_STEPS_MAX, INCIDENTS_MAX, recent_since};
 use crate::notice::Status;
 use crate::people::Page;
 
@@ -45,7 +45,6 @@ struct History {
 struct Taken {
     /// By this node's clock.
     began: Timestamp,
-    authors: Vec<NodeId>,
     step: Arc<SharedStep>,
 }
 
@@ -105,15 +104,11 @@ pub(super) struct FailedPages<'s> {
 }
 
 impl Steps {
-    pub(super) fn add(&mut self, record: &StepRecord, author: NodeId, began: Timestamp) {
+    pub(super) fn add(&mut self, record: &StepRecord, began: Timestamp) {
         let page_ids = record.pages.iter().map(|page| record.page_id(page)).collect();
         let step = Arc::new(SharedStep { record: record.clone(), page_ids });
         for incident in &record.incidents {
-            self.histories.entry(*incident).or_default().add(Taken {
-                began,
-                authors: vec![author],
-                step: step.clone(),
-            });
+            self.histories.entry(*incident).or_default().add(Taken { began, step: step.clone() });
         }
     }
 
@@ -133,7 +128,7 @@ impl Steps {
         }
     }
 
-    /// Notes that an incident is over. No record says so if it ended by itself and no channel takes resolutions.
+    /// Notes that an incident is over, so that its escalation starts anew if it is reopened.
     pub(super) fn note_end(&mut self, incident: &Incident) {
         let changed = Some(incident.changed);
         let lacks_evidence = self.of(incident).histories.iter().any(|history| history.paged_as_of > changed);
@@ -167,19 +162,18 @@ impl Steps {
             return;
         }
         self.forgot_at = Some(now);
-        let oldest = now.plus_millis(-INCIDENT_DAYS_MAX * 86_400_000);
-        self.histories.retain(|_, history| history.last_record >= Some(oldest));
+        let oldest = recent_since(now);
+        self.histories.retain(|name, history| history.last_record >= Some(oldest) || incidents.is_ongoing(*name));
         self.failed.retain(|_, at| *at >= oldest);
-        // A step may arrive before the evidence of its incident, so these are kept while there is room.
+        // A step may arrive before the entry of its incident, so these are kept while there is room.
         if self.histories.len() > 2 * INCIDENTS_MAX {
-            self.histories.retain(|id, _| !incidents.cases_of(*id).is_empty());
+            self.histories.retain(|id, _| incidents.case(id).is_some());
         }
     }
 
     /// Returns what is known about an incident, under any of its ids.
     pub(super) fn of<'s>(&'s self, incident: &Incident) -> IncidentSteps<'s> {
         let histories: Vec<_> = incident.names.iter().filter_map(|name| self.histories.get(name)).collect();
-        // An incident that went quiet has no decision to show for it.
         let ends = histories.iter().filter_map(|history| history.ended);
         // After a quick relapse, the escalation goes on where it was.
         let ended = ends.filter(|ended| *ended < incident.changed && incident.case.reopenings() == 0).max();
@@ -194,8 +188,6 @@ impl History {
         self.last_record = self.last_record.max(Some(new.began));
         if let Some(known) = self.steps.iter_mut().find(|known| known.step.record.repeats(&new.step.record)) {
             known.began = known.began.min(new.began);
-            known.authors.retain(|author| !new.authors.contains(author));
-            known.authors.extend(new.authors);
             return;
         }
         self.steps.push(new);
@@ -237,19 +229,6 @@ impl<'s> IncidentSteps<'s> {
         self.taken(policy).max_by_key(|taken| (taken.step.record.position, Reverse(taken.ends())))
     }
 
-    /// Returns the members that took the last step, on any side of a partition.
-    pub(super) fn last_authors(&self, policy: &str) -> Vec<NodeId> {
-        let position = self.last(policy).map(|last| last.step.record.position);
-        let last = self.taken(policy).filter(|taken| Some(taken.step.record.position) == position);
-        last.flat_map(|taken| &taken.authors).copied().collect()
-    }
-
-    /// Returns the policies that have ever taken a step.
-    pub(super) fn policies(&self) -> BTreeSet<&'s str> {
-        let all = self.histories.iter().copied().flat_map(|history| &history.steps);
-        all.map(|taken| taken.step.record.policy.as_str()).collect()
-    }
-
     /// Returns the round of the last step. It is empty at the last resort.
     pub(super) fn current_round(&self, policy: &str) -> Round<'s> {
         let current = self.taken(policy).filter(|taken| taken.step.record.position.since >= self.restarted);
@@ -286,10 +265,10 @@ impl<'s> IncidentSteps<'s> {
             && record.pages.iter().zip(page_ids).all(has_failed)
     }
 
-    /// Whether any policy has taken a step since the incident last opened.
-    pub(super) fn has_begun(&self) -> bool {
+    /// Whether any policy took a step after the incident last opened, and no later than `time`.
+    pub(super) fn began_by(&self, time: Timestamp) -> bool {
         let mut all = self.histories.iter().flat_map(|history| &history.steps);
-        all.any(|taken| taken.step.record.position.since >= self.restarted)
+        all.any(|taken| taken.step.record.position.since >= self.restarted && taken.began <= time)
     }
 
     /// Returns the channels that were ever paged.

@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{Hash, IncidentId, NoticeId, Timestamp, TopicId};
 
+use super::leads::has_relapsed_since;
 use super::messages::MessageKind;
-use super::survey::{NotificationKind, Suppression, Survey, has_relapsed_since};
+use super::survey::{NotificationKind, Survey};
 use crate::escalation::PageId;
 use crate::incidents::{Incident, LastNotified, State};
 use crate::limits::NOTICE_INCIDENTS_MAX;
@@ -16,12 +17,17 @@ use crate::settings::Settings;
 /// Incidents that are sent to one receiver together.
 pub(super) struct Topic {
     pub(super) id: TopicId,
-    /// The index of its route in the settings.
-    pub(super) route: usize,
+    /// The index of its route in the settings; `None` if it only has threads to close.
+    pub(super) route: Option<usize>,
     pub(super) receiver: String,
+    pub(super) wants_resolved: bool,
+    /// Whether it tells of incidents that have ended in a thread that goes on.
+    pub(super) is_partial_end: bool,
     pub(super) entries: Vec<Entry>,
     /// When the receiver was last notified about this topic.
     pub(super) last_at: Option<Timestamp>,
+    /// When the receiver last heard in the threads that need reminders. The end of another incident is no reminder.
+    pub(super) reminded_at: Timestamp,
     /// Whether all its incidents are about channels that fail, so that any other channel may carry it.
     pub(super) reports_broken_paging: bool,
     /// Whether its last notification was lost, and is repeated through another channel.
@@ -38,6 +44,8 @@ pub(super) struct Entry {
     pub(super) incident: usize,
     pub(super) last: Option<LastNotified>,
     pub(super) kind: NotificationKind,
+    /// When the receiver heard of its end, if that has not closed its thread.
+    pub(super) told_end_at: Option<Timestamp>,
 }
 
 /// The next notification of a topic.
@@ -91,22 +99,22 @@ impl Occasion {
             Occasion::Page => matches!(kind, NotificationKind::Page(_) | NotificationKind::First),
             Occasion::NewIncident => matches!(kind, NotificationKind::First | NotificationKind::Repeat),
             Occasion::Reminder => *kind == NotificationKind::Repeat,
-            Occasion::AllResolved => *kind == NotificationKind::Resolved,
+            Occasion::AllResolved => matches!(kind, NotificationKind::Resolved | NotificationKind::Closing),
         }
     }
 }
 
-/// Milliseconds of allowance for evidence that was in transit when a notification was decided.
-const IN_TRANSIT: i64 = 60_000;
-
 impl Topic {
-    pub(super) fn new(id: TopicId, route: usize, receiver: String) -> Topic {
+    pub(super) fn new(id: TopicId, route: Option<usize>, receiver: String) -> Topic {
         Topic {
             id,
             route,
             receiver,
+            wants_resolved: false,
+            is_partial_end: false,
             entries: Vec::new(),
             last_at: None,
+            reminded_at: Timestamp::MIN,
             reports_broken_paging: false,
             makes_up_for_loss: false,
             message: None,
@@ -117,38 +125,26 @@ impl Topic {
     pub(super) fn add(&mut self, entry: Entry, now: Timestamp) {
         // A sender's fast clock blocks the topic for at most the allowed skew; later times are not trusted at all.
         self.last_at = self.last_at.max(entry.last.map(|last| last.at.min(now)));
+        if let (NotificationKind::Repeat, Some(last)) = (&entry.kind, entry.last) {
+            self.reminded_at = self.reminded_at.max(last.repeated_at.min(now));
+        }
         self.entries.push(entry);
     }
 
-    /// Suppresses first notifications that are no longer recent. Time spent waiting for the topic's interval does not
-    /// count, and the limit is longer if a timely attempt got no response.
-    pub(super) fn suppress_late(
-        &mut self,
-        incidents: &[Incident],
-        settings: &Settings,
-        tried: impl Fn(&Incident, &str) -> bool,
-        now: Timestamp,
-    ) {
-        let route = &settings.routes[self.route];
-        let within = settings.page_within;
-        let last_at = self.last_at;
-        let had_to_wait = |fresh: Timestamp| {
-            last_at.is_some_and(|last| {
-                last.plus_millis(-IN_TRANSIT) <= fresh && now <= last.plus_millis(route.interval.saturating_add(within))
-            })
-        };
-        for entry in self.entries.iter_mut().filter(|entry| entry.kind == NotificationKind::First) {
-            let incident = &incidents[entry.incident];
-            let timely = now <= incident.fresh.plus_millis(route.wait.saturating_add(within));
-            if timely || had_to_wait(incident.fresh) {
-                continue;
-            }
-            if !tried(incident, &self.receiver) {
-                entry.kind = NotificationKind::Nothing(Suppression::Late);
-            } else if now > incident.fresh.plus_millis(settings.give_up_after) {
-                entry.kind = NotificationKind::Nothing(Suppression::GivenUp);
-            }
+    /// Moves the incidents that have ended to a topic of their own, if others keep the thread open. A paging service
+    /// has only one alert for the whole thread, and a partial end is not worth a call.
+    pub(super) fn split_off_ends(&mut self, incidents: &[Incident], settings: &Settings) -> Option<Topic> {
+        let receiver = settings.receivers.get(&self.receiver).filter(|receiver| receiver.resolved)?;
+        if receiver.is_alarming() || !self.is_known_to_go_on(incidents) {
+            return None;
         }
+        let ends: Vec<Entry> = self.entries.extract_if(.., |entry| entry.kind == NotificationKind::Resolved).collect();
+        let first_announced = ends.iter().filter_map(|entry| entry.last).map(|last| last.at).min()?;
+        let last_told = self.entries.iter().filter_map(|entry| entry.told_end_at).max();
+        let hash = Hash::of("vigil partial end v1", &self.id.0);
+        let topic = Topic::new(TopicId(std::array::from_fn(|at| hash.0[at])), self.route, self.receiver.clone());
+        let last_at = last_told.max(Some(first_announced));
+        Some(Topic { entries: ends, last_at, wants_resolved: true, is_partial_end: true, ..topic })
     }
 
     /// Returns the next notification, if any. `pending_since` is when this node first saw that one is needed.
@@ -158,9 +154,8 @@ impl Topic {
         settings: &Settings,
         pending_since: Timestamp,
     ) -> Option<PendingNotification<'s>> {
-        let route = &settings.routes[self.route];
-        let wants_resolved = settings.receivers.get(&self.receiver).is_some_and(|receiver| receiver.resolved);
-        let occasion = self.occasion(survey, wants_resolved)?;
+        let route = settings.route(self.route);
+        let occasion = self.occasion(survey)?;
         let not_before = match occasion {
             // The policy has done the grouping and the waiting.
             Occasion::Page => pending_since,
@@ -173,12 +168,13 @@ impl Topic {
                 }
             }
             Occasion::Reminder if self.makes_up_for_loss => pending_since,
-            Occasion::Reminder => self.after_last(route.repeat),
-            Occasion::AllResolved if self.was_told_after_end(survey) => pending_since,
+            Occasion::Reminder => self.reminded_at.plus_millis(route.repeat),
+            Occasion::AllResolved if self.only_closes() || self.was_told_after_end(survey) => pending_since,
             Occasion::AllResolved => self.after_last(route.interval),
         };
         let incidents = self.worst_first(survey, occasion);
-        let thread = self.thread(survey, wants_resolved);
+        let open = if occasion == Occasion::AllResolved { self.to_close() } else { self.to_continue(survey) };
+        let thread = open.map(|last| Thread { first: last.thread, sent: last.repeat.saturating_add(1) });
         let included = self.entries.iter().filter(|entry| occasion.includes(&entry.kind));
         let previous = included.filter_map(|entry| entry.last).max().map(|last| last.thread);
         let known = match thread {
@@ -193,7 +189,7 @@ impl Topic {
     }
 
     /// Returns the most urgent reason for a notification.
-    fn occasion(&self, survey: &Survey, wants_resolved: bool) -> Option<Occasion> {
+    fn occasion(&self, survey: &Survey) -> Option<Occasion> {
         let has = |kind: NotificationKind| self.entries.iter().any(|entry| entry.kind == kind);
         if self.entries.iter().any(|entry| entry.page().is_some()) {
             return Some(Occasion::Page);
@@ -205,15 +201,21 @@ impl Topic {
             return Some(Occasion::Reminder);
         }
         // A resolution closes the whole thread, so it waits for acknowledged and silenced incidents too.
-        if wants_resolved && has(NotificationKind::Resolved) && !self.is_known_to_go_on(survey) {
+        if self.wants_resolved && self.entries.iter().any(Entry::is_end) && !self.is_known_to_go_on(&survey.incidents) {
             return Some(Occasion::AllResolved);
         }
         None
     }
 
     /// Whether the receiver knows of an incident of this topic that is ongoing.
-    fn is_known_to_go_on(&self, survey: &Survey) -> bool {
-        self.entries.iter().any(|entry| entry.is_known_to_go_on(survey))
+    fn is_known_to_go_on(&self, incidents: &[Incident]) -> bool {
+        self.entries.iter().any(|entry| entry.is_known_to_go_on(incidents))
+    }
+
+    /// Whether the receiver knows of all ends, and only a thread has yet to be closed.
+    pub(super) fn only_closes(&self) -> bool {
+        let mut ends = self.entries.iter().filter(|entry| entry.is_end()).peekable();
+        ends.peek().is_some() && ends.all(|entry| entry.kind == NotificationKind::Closing)
     }
 
     /// Whether new incidents are notified without waiting for the topic's interval.
@@ -221,7 +223,7 @@ impl Topic {
         // A new incident opens a thread at once, as does a relapse. One that evidence keeps reopening waits.
         let is_news = |it: &Entry| it.last.is_none() || has_relapsed_since(&survey.incidents[it.incident], it.last);
         let has_news = self.entries.iter().any(|entry| entry.kind == NotificationKind::First && is_news(entry));
-        let opens_thread = !self.is_known_to_go_on(survey) && has_news;
+        let opens_thread = !self.is_known_to_go_on(&survey.incidents) && has_news;
         opens_thread || self.was_last_notification_full()
     }
 
@@ -248,8 +250,7 @@ impl Topic {
         self.last_at.map_or(Timestamp::MIN, |last| last.plus_millis(millis))
     }
 
-    /// Whether the last notification had no room for more. The rest of a burst then follows without the interval, or it
-    /// would become too old to be notified.
+    /// Whether the last notification had no room for more. The rest of a burst then follows without the interval.
     fn was_last_notification_full(&self) -> bool {
         let included = self.entries.iter().filter(|entry| entry.last.is_some_and(|last| Some(last.at) == self.last_at));
         included.count() >= NOTICE_INCIDENTS_MAX
@@ -266,11 +267,19 @@ impl Topic {
 
     /// Returns the thread that is open at the receiver: the earliest not yet reported as resolved or, if the receiver
     /// gets no resolutions, the earliest still ongoing.
-    fn thread(&self, survey: &Survey, wants_resolved: bool) -> Option<Thread> {
-        let awaits_end = |entry: &&Entry| wants_resolved && entry.kind == NotificationKind::Resolved;
-        let open = self.entries.iter().filter(|entry| awaits_end(entry) || entry.is_known_to_go_on(survey));
-        let first = open.filter_map(|entry| entry.last).min_by_key(|last| (last.at, last.thread))?;
-        Some(Thread { first: first.thread, sent: first.repeat.saturating_add(1) })
+    fn to_continue(&self, survey: &Survey) -> Option<LastNotified> {
+        let awaits_end = |entry: &Entry| self.wants_resolved && entry.kind == NotificationKind::Resolved;
+        self.earliest_thread(|entry| awaits_end(entry) || entry.is_known_to_go_on(&survey.incidents))
+    }
+
+    /// Returns the thread that the next resolution closes. If there are several, each gets one.
+    pub(super) fn to_close(&self) -> Option<LastNotified> {
+        self.earliest_thread(|entry| entry.is_end() && !self.is_partial_end)
+    }
+
+    fn earliest_thread(&self, is_wanted: impl Fn(&Entry) -> bool) -> Option<LastNotified> {
+        let wanted = self.entries.iter().filter(|entry| is_wanted(entry));
+        wanted.filter_map(|entry| entry.last).min_by_key(|last| (last.at, last.thread))
     }
 
     fn worst_first<'s>(&self, survey: &'s Survey, occasion: Occasion) -> Vec<&'s Incident> {
@@ -295,10 +304,14 @@ impl Entry {
         }
     }
 
+    pub(super) fn is_end(&self) -> bool {
+        matches!(self.kind, NotificationKind::Resolved | NotificationKind::Closing)
+    }
+
     /// Whether the incident is ongoing and the receiver knows that.
-    fn is_known_to_go_on(&self, survey: &Survey) -> bool {
+    fn is_known_to_go_on(&self, incidents: &[Incident]) -> bool {
         let was_notified = self.last.is_some_and(|last| last.status == Status::Firing);
-        was_notified && !survey.incidents[self.incident].state.is_over()
+        was_notified && !incidents[self.incident].state.is_over()
     }
 }
 

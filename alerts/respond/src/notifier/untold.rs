@@ -3,8 +3,9 @@
 use vigil_model::Timestamp;
 
 use super::Notifier;
-use crate::incidents::{Incident, LastNotified, State};
+use crate::incidents::{EndReason, Incident, LastNotified, Resolved, State};
 use crate::notice::Status;
+use crate::silence::silencing;
 
 /// Milliseconds within which an incident may end before it is any member's turn to notify.
 const BRIEF: i64 = 60_000;
@@ -24,14 +25,15 @@ impl Notifier {
     }
 
     pub(super) fn unattended(&self, incident: &Incident, now: Timestamp) -> Option<Unattended> {
-        let State::Resolved(resolved) = &incident.state else { return None };
+        let State::Resolved(Resolved { at: ended, reason: EndReason::Recovered, .. }) = incident.state else {
+            return None;
+        };
         let case = &incident.case;
-        let ended = resolved.at;
         // A site that was offline would otherwise announce on its return that all others were.
         if case.is_reported() || case.is_drill() || case.late || !incident.taken_by.is_empty() {
             return None;
         }
-        let is_silenced = |at| self.incidents.silences().active(at).iter().any(|(_, _, silence)| silence.covers(case));
+        let is_silenced = |at| silencing(&self.incidents.silences().active(at), case).is_some();
         if now > incident.fresh.plus_millis(self.settings.give_up_after) || is_silenced(ended) || is_silenced(now) {
             return None;
         }
@@ -48,7 +50,7 @@ impl Notifier {
         channel: &str,
         last: Option<LastNotified>,
     ) -> bool {
-        let was_tried_after = |time| self.incidents.was_tried_after(&incident.names, channel, time);
+        let was_tried_after = |time| self.incidents.first_tried_after(&incident.names, channel, time).is_some();
         match last {
             None => unattended.is_failed_job || was_tried_after(Timestamp::MIN),
             Some(last) => last.status == Status::Resolved && incident.changed > last.as_of && was_tried_after(last.at),

@@ -14,7 +14,7 @@ use super::withheld::Progress;
 use super::{Mute, MuteKind, Notifier};
 use crate::action::{ActionKind, Decision, NoticeRecord, Recorded};
 use crate::escalation::StepRecord;
-use crate::incidents::{Incident, State, TimelineEntry};
+use crate::incidents::{EndReason, Incident, Resolved, State, TimelineEntry};
 
 impl Notifier {
     /// Describes the past and pending notifications of an incident, as this node knows them. Empty if there is no such
@@ -43,8 +43,8 @@ impl Notifier {
         let meant: Vec<_> = meant.filter(|(_, entry)| entry.incident == place).collect();
         let escalations: Vec<_> = survey.escalations.iter().filter(|it| it.incident == place).collect();
         if meant.is_empty() && escalations.is_empty() {
-            let sentence = if incident.case.lacks_labels() {
-                "This node lacks the event with the alert's labels, so it cannot tell which route matches."
+            let sentence = if incident.case.lacks_labels {
+                "No member could read its events, so it has no labels, and matches no route without them."
             } else if incident.case.workflow().is_some() {
                 "A workflow has opened it, and the steps of that workflow decide who is notified."
             } else {
@@ -62,9 +62,6 @@ impl Notifier {
         let stage = self.next_stage(escalation, survey, &mut Replanned::new());
         match (&escalation.paused, next.when) {
             (Some(Suppression::State), _) => format!("Policy {policy} does not escalate it in this state."),
-            (Some(Suppression::Unlabelled), _) => {
-                format!("This node lacks the incident's labels, and for now leaves policy {policy} to other members.")
-            }
             (Some(suppression), _) => self.silent(&format!("Policy {policy}"), suppression, survey),
             (None, When::At(at)) => format!("Unless it is acknowledged, policy {policy} goes on to {stage} at {at}."),
             (None, When::Now) => format!("Policy {policy} is about to resume with {stage}."),
@@ -89,17 +86,22 @@ impl Notifier {
                 let names: Vec<String> = taken.by.iter().map(|by| self.settings.actor_name(by)).collect();
                 format!("It is acknowledged by {}{until}.", names.join(", "))
             }
-            State::Resolved(resolved) if resolved.by.is_empty() => {
-                format!("It is resolved: a node observed at {} that the problem is gone.", resolved.at)
+            State::Resolved(Resolved { by, at, .. }) if !by.is_empty() => {
+                format!("{} resolved it at {at}.", self.settings.actor_name(by))
             }
-            State::Resolved(resolved) => {
-                format!("{} resolved it at {}.", self.settings.actor_name(&resolved.by), resolved.at)
-            }
-            State::Quiet => "It was resolved automatically after a time without new evidence.".to_owned(),
-            State::Withdrawn => {
-                "It is resolved: its rule was deactivated, or its evidence was erased or superseded by late events."
-                    .to_owned()
-            }
+            State::Resolved(Resolved { at, reason, .. }) => match reason {
+                EndReason::Recovered if incident.case.is_of_log_rule() && incident.case.lifecycle.is_none() => {
+                    format!("It was resolved automatically at {at}, after a time without new evidence.")
+                }
+                EndReason::Recovered => format!("It is resolved: a node observed at {at} that the problem is gone."),
+                EndReason::ByHand => "It was resolved by hand.".to_owned(),
+                EndReason::RuleChanged => {
+                    format!("It ended at {at}, because its rule was changed and no longer raises it.")
+                }
+                EndReason::NoLongerWatched => {
+                    format!("It ended at {at}, because nothing watches it any more. The problem may still be there.")
+                }
+            },
             State::Silenced { by, until } => {
                 let silences: Vec<String> = by.iter().map(|id| self.silence(id)).collect();
                 format!("It is silenced until {until} by {}.", silences.join(", and by "))
@@ -198,6 +200,7 @@ impl Notifier {
             | NotificationKind::First
             | NotificationKind::Repeat
             | NotificationKind::Resolved => self.due(topic, survey, now),
+            NotificationKind::Closing => format!("{receiver} has been told of the end."),
         }
     }
 
@@ -211,12 +214,12 @@ impl Notifier {
             Suppression::Muted(times) => {
                 format!("{receiver} is not notified now: the route is muted during `{times}`.")
             }
-            Suppression::Unlabelled => {
-                format!("{receiver} is not notified by this node, which lacks the event with the alert's labels.")
+            Suppression::Undecided => {
+                format!("{receiver} is not notified for the moment: the incident is about to change.")
             }
+            Suppression::Rerouted => format!("No route leads to {receiver} any more, which hears only of the end."),
             Suppression::QuietHours => format!("{receiver} is told of the end after quiet hours."),
             Suppression::Paged => format!("{receiver} is paged again only if a later step says so."),
-            Suppression::Late => format!("{receiver} is not notified: the incident was detected too late."),
             Suppression::GivenUp => format!("{receiver} is no longer retried: delivery kept failing for too long."),
             Suppression::Outdated => format!("{receiver} was already notified by a node with more recent information."),
         }

@@ -31,8 +31,7 @@ pub enum WithheldReason {
     Over,
     Inhibited { by: IncidentId },
     Muted,
-    Unlabelled,
-    Late,
+    Undecided,
     GivenUp,
     Outdated,
     AlreadyNotified,
@@ -54,8 +53,7 @@ impl fmt::Display for WithheldReason {
             WithheldReason::Over => "the incident is over",
             WithheldReason::Inhibited { by } => return write!(f, "incident {by} inhibits it"),
             WithheldReason::Muted => "the route is muted",
-            WithheldReason::Unlabelled => "this node lacks the event with the alert's labels",
-            WithheldReason::Late => "the incident was detected too late",
+            WithheldReason::Undecided => "the incident is about to change",
             WithheldReason::GivenUp => "delivery kept failing for too long",
             WithheldReason::Outdated => "a node with more recent information has notified the receiver",
             WithheldReason::AlreadyNotified => "the receiver is notified, and no reminder is due",
@@ -93,7 +91,7 @@ pub(super) enum Progress<'t> {
 impl Notifier {
     /// Returns what this node withholds. Incidents that are over are left out once no receiver needs to hear of them.
     pub fn withheld(&self, now: Timestamp) -> BTreeSet<Withheld> {
-        let surveyed = self.incidents.named(self.unsettled.iter(), &self.settings.terms(), now);
+        let surveyed = self.incidents.named(self.unsettled.iter(), now);
         let survey = Survey::new(surveyed, self, now);
         let mut unrouted: BTreeSet<IncidentId> = survey.incidents.iter().map(|incident| incident.id).collect();
         let mut withheld = BTreeSet::new();
@@ -128,8 +126,7 @@ impl Notifier {
         }
         let notification = topic.notification(survey, &self.settings, delivery.pending_since.unwrap_or(now));
         let Some(notification) = notification else { return Progress::GroupOngoing };
-        let not_before = notification.not_before.plus_millis(self.cut_off_wait(&notification));
-        let not_before = not_before.max(self.doubted_until(topic.id, &notification));
+        let not_before = self.not_before(topic, &notification);
         if now < not_before {
             return Progress::NotDue { until: not_before };
         }
@@ -167,13 +164,12 @@ fn suppressed(suppression: &Suppression, place: usize, survey: &Survey) -> Withh
             State::Silenced { .. } => WithheldReason::Silenced,
             State::Historical => WithheldReason::Historical,
             // The state of an open incident suppresses nothing.
-            State::Open | State::Resolved(_) | State::Quiet | State::Withdrawn => WithheldReason::Over,
+            State::Open | State::Resolved(_) => WithheldReason::Over,
         },
         Suppression::Inhibited(by) => WithheldReason::Inhibited { by: survey.incidents[*by].id },
         Suppression::Muted(_) | Suppression::QuietHours => WithheldReason::Muted,
-        Suppression::Unlabelled => WithheldReason::Unlabelled,
-        Suppression::Paged => WithheldReason::AlreadyNotified,
-        Suppression::Late => WithheldReason::Late,
+        Suppression::Undecided => WithheldReason::Undecided,
+        Suppression::Paged | Suppression::Rerouted => WithheldReason::AlreadyNotified,
         Suppression::GivenUp => WithheldReason::GivenUp,
         Suppression::Outdated => WithheldReason::Outdated,
     }

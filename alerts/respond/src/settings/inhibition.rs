@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::Case;
+use crate::incidents::Labelled;
 use crate::label_matcher::LabelMatcher;
 
 /// While an incident that matches `source` is ongoing, those that match `target` are not notified.
@@ -23,26 +24,29 @@ impl Inhibition {
         incidents: impl Iterator<Item = (usize, &'l Case)>,
     ) -> BTreeMap<Vec<&'l str>, usize> {
         let mut sources = BTreeMap::new();
-        for (place, case) in incidents.filter(|(_, case)| passes(&self.source, case)) {
-            sources.entry(self.agreeing(case)).or_insert(place);
+        for (place, case) in incidents {
+            for host in case.by_host().filter(|host| passes(&self.source, *host)) {
+                sources.entry(self.agreeing(host)).or_insert(place);
+            }
         }
         sources
     }
 
-    /// Returns which of `sources` inhibits an incident. A source is never inhibited itself, or two
-    /// would silence each other.
+    /// Returns which of `sources` inhibits an incident, if one does so for each of its hosts. A source is never
+    /// inhibited itself, or two would silence each other.
     pub(crate) fn inhibits(&self, case: &Case, sources: &BTreeMap<Vec<&str>, usize>) -> Option<usize> {
-        if sources.is_empty() || !passes(&self.target, case) || passes(&self.source, case) {
-            return None;
-        }
-        sources.get(&self.agreeing(case)).copied()
+        let source_for = |host| {
+            let is_target = !sources.is_empty() && passes(&self.target, host) && !passes(&self.source, host);
+            is_target.then(|| sources.get(&self.agreeing(host)).copied())?
+        };
+        case.by_host().map(source_for).min()?
     }
 
-    fn agreeing<'l>(&self, case: &'l Case) -> Vec<&'l str> {
-        self.equal.iter().map(|name| case.grouping_value(name)).collect()
+    fn agreeing<'l>(&self, host: Labelled<'l>) -> Vec<&'l str> {
+        self.equal.iter().map(|name| host.grouping_value(name)).collect()
     }
 }
 
-fn passes(tests: &[LabelMatcher], case: &Case) -> bool {
-    tests.iter().all(|test| case.passes(test))
+fn passes(tests: &[LabelMatcher], host: Labelled<'_>) -> bool {
+    tests.iter().all(|test| host.passes(test))
 }

@@ -23,7 +23,6 @@ pub use route::{Destination, GroupBy, Route};
 pub use times::{Period, Times};
 
 use crate::escalation::Policy;
-use crate::incidents::IncidentTimeouts;
 use crate::people::People;
 
 /// The parsed `alerts:` section. Durations are in milliseconds.
@@ -31,7 +30,7 @@ use crate::people::People;
 pub struct Settings {
     /// The base URL for links, without a trailing slash.
     pub url: Option<String>,
-    /// An incident whose last evidence is older than this when it is detected is historical: no one is notified.
+    /// Evidence that takes longer than this to arrive opens a historical incident: no one is notified.
     pub page_within: i64,
     /// How long an unresponsive receiver is retried.
     pub give_up_after: i64,
@@ -41,6 +40,8 @@ pub struct Settings {
     pub received: Timing,
     /// Whether checks that fail together count as one rule when incidents are grouped; `None` if that is not set.
     pub group_checks: Option<bool>,
+    /// Whether the notification of a log rule quotes one of its lines; `None` if that is not set.
+    pub quote_lines: Option<bool>,
     /// Whether any member was set up with a release that did not group checks.
     pub has_earlier_defaults: bool,
     /// Whether this node explains new incidents automatically.
@@ -142,6 +143,7 @@ impl Default for Settings {
             resolve_after: 24 * HOUR,
             received: Timing::default(),
             group_checks: None,
+            quote_lines: None,
             has_earlier_defaults: false,
             explain: true,
             explain_to: Vec::new(),
@@ -171,12 +173,23 @@ impl Settings {
         lint::hints(self)
     }
 
-    /// Returns the timeouts that change an incident's state.
-    pub fn terms(&self) -> IncidentTimeouts {
-        let waits = self.routes.iter().filter(|route| route.notifies()).map(|route| route.wait + route.interval);
-        IncidentTimeouts {
-            resolve_after: self.resolve_after,
-            late_after: waits.max().map(|wait| wait + self.page_within),
-        }
+    /// Whether a channel exists, and is told when incidents end.
+    pub(crate) fn wants_resolved(&self, channel: &str) -> bool {
+        self.receivers.get(channel).is_some_and(|receiver| receiver.resolved)
+    }
+
+    /// Returns for how long a notification is retried.
+    pub(crate) fn retried_for(&self) -> i64 {
+        self.give_up_after.max(self.page_within)
+    }
+
+    /// Whether any route leads to a receiver or a policy.
+    pub fn notifies(&self) -> bool {
+        self.routes.iter().any(Route::notifies)
+    }
+
+    /// Returns the longest time for which a first notification waits, for more incidents or for its group.
+    pub(crate) fn longest_wait(&self) -> i64 {
+        self.routes.iter().map(|route| route.wait.max(route.interval)).max().unwrap_or(0)
     }
 }

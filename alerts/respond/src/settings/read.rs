@@ -39,6 +39,7 @@ pub(super) fn settings(section: &Node, faults: &mut Vec<Fault>) -> Settings {
         resolve_after: lasting_span(&mut options, "resolve_after", usual.resolve_after, &mut raised),
         received: options.node("received").map(|node| received(node, options.faults())).unwrap_or_default(),
         group_checks: options.read("group_checks", |text| parse_flag(text).ok_or("expected true or false")),
+        quote_lines: options.read("quote_lines", |text| parse_flag(text).ok_or("expected true or false")),
         explain: options.flag("explain", usual.explain),
         explain_to: options.texts("explain_to").into_iter().map(|(_, name)| name.to_owned()).collect(),
         raised,

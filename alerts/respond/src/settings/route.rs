@@ -5,6 +5,8 @@
 //!
 //! A receiver that several routes reach is notified once, by the first that is not muted.
 
+use std::sync::LazyLock;
+
 use vigil_assets::Affected;
 use vigil_model::tree::Place;
 use vigil_model::{Hash, IncidentId, Timestamp, TopicId};
@@ -72,6 +74,12 @@ pub struct Destination {
 }
 
 impl Settings {
+    /// Returns a route. The root stands in for one that no longer exists.
+    pub(crate) fn route(&self, index: Option<usize>) -> &Route {
+        static USUAL: LazyLock<Route> = LazyLock::new(|| super::read::usual_route(Place::default()));
+        self.routes.get(index.unwrap_or(0)).unwrap_or(&USUAL)
+    }
+
     /// Returns the destinations of an incident with these labels at `now`.
     pub fn destinations(&self, labels: &Labels, now: Timestamp) -> Vec<Destination> {
         self.destinations_with(labels, &[], now)

@@ -6,10 +6,10 @@ use minijinja::Value;
 use vigil_assets::{Asset, Criticality};
 use vigil_model::{IncidentId, Severity};
 
-use crate::{Notice, Status};
+use crate::{EndReason, Notice, Status};
 
 /// All variable names, as documented in `docs/guides/channels.md`.
-pub(super) const NAMES: [&str; 20] = [
+pub(super) const NAMES: [&str; 22] = [
     "id",
     "thread",
     "incidents",
@@ -30,11 +30,13 @@ pub(super) const NAMES: [&str; 20] = [
     "runbook",
     "acknowledge_url",
     "assets",
+    "reason",
+    "line",
 ];
 
 /// Returns the variables' values for a notification.
 pub fn of(notice: &Notice) -> BTreeMap<String, Value> {
-    let values: [Value; 20] = [
+    let values: [Value; 22] = [
         Value::from(&notice.id),
         Value::from(&notice.thread),
         texts(&notice.incidents),
@@ -55,6 +57,8 @@ pub fn of(notice: &Notice) -> BTreeMap<String, Value> {
         Value::from(notice.runbook.as_deref().unwrap_or_default()),
         Value::from(notice.acknowledge_url.as_deref().unwrap_or_default()),
         Value::from(notice.assets.iter().map(asset).collect::<Vec<Value>>()),
+        Value::from(notice.reason.map_or("", EndReason::name)),
+        Value::from(notice.line.as_deref().unwrap_or_default()),
     ];
     NAMES.into_iter().map(str::to_owned).zip(values).collect()
 }

@@ -8,7 +8,7 @@ use crate::limits::{
     NOTICE_ASSETS_SHOWN_MAX, NOTICE_DESCRIPTION_CHARACTERS_MAX, NOTICE_LABEL_SHOWN_CHARACTERS_MAX,
     NOTICE_LABELS_SHOWN_CHARACTERS_MAX,
 };
-use crate::{Notice, OWN_LABELS, Status};
+use crate::{EndReason, Notice, OWN_LABELS, Status};
 
 /// Renders the title: `[HIGH] Brute force against ssh`.
 pub(super) fn title(notice: &Notice) -> String {
@@ -20,13 +20,20 @@ pub(super) fn title(notice: &Notice) -> String {
         0 | 1 => String::new(),
         incidents => format!(" (and {} more)", incidents - 1),
     };
-    format!("[{mark}] {}{more}", one_line(&notice.title))
+    let reason = without_recovery(notice).map_or_else(String::new, |reason| format!(" ({})", reason.phrase()));
+    format!("[{mark}] {}{more}{reason}", one_line(&notice.title))
 }
 
-/// Renders the body: labels, assets, event count and time span, caveats, and the rule's description.
+/// Returns why the incidents have ended, if nobody knows that the problem is gone.
+fn without_recovery(notice: &Notice) -> Option<EndReason> {
+    notice.reason.filter(|reason| matches!(reason, EndReason::RuleChanged | EndReason::NoLongerWatched))
+}
+
+/// Renders the body: labels, assets, event count and time span, caveats, a line of the log, and the rule's description.
 pub(super) fn text(notice: &Notice) -> String {
     let description = clip(notice.description.trim(), NOTICE_DESCRIPTION_CHARACTERS_MAX);
-    let mut paragraphs = vec![labels(notice), assets(notice), facts(notice), description];
+    let line = notice.line.as_ref().map(|line| format!("> {}", one_line(line))).unwrap_or_default();
+    let mut paragraphs = vec![labels(notice), assets(notice), facts(notice), line, description];
     paragraphs.retain(|paragraph| !paragraph.is_empty());
     paragraphs.join("\n\n")
 }
@@ -77,6 +84,9 @@ fn facts(notice: &Notice) -> String {
     }
     let events = if notice.count == 1 { "1 event" } else { &format!("{} events", notice.count) };
     let mut lines = vec![format!("{events}, {}", span(notice.from, notice.to))];
+    if without_recovery(notice).is_some() {
+        lines.push("No recovery was seen: the problem may still be there".into());
+    }
     match notice.repeat {
         0 => {}
         1 => lines.push("Notified once before".into()),

@@ -209,7 +209,7 @@ mod tests {
             1:8: receiver: `title`: there is no `titel`; did you mean `title`?
             1:8: receiver: `title`: line 1: filter uper is unknown
             1:8: receiver: `title`: line 1: unexpected end of block
-            1:8: receiver: `title`: there is no `nothing`; there are: id, thread, incidents, status, severity, title, rule, description, labels, from, to, count, evidence, acknowledged_by, unheard, url, repeat, runbook, acknowledge_url, assets
+            1:8: receiver: `title`: there is no `nothing`; there are: id, thread, incidents, status, severity, title, rule, description, labels, from, to, count, evidence, acknowledged_by, unheard, url, repeat, runbook, acknowledge_url, assets, reason, line
             1:8: receiver: `title`: line 1: unknown statement include
         "#]].assert_eq(&faults);
     }

@@ -85,7 +85,7 @@ fn a_silence_covers_no_incident_through_a_related_or_a_missing_asset() {
     let covers = |test: &str, assets: &[Affected]| {
         let silence =
             Silence { tests: vec![test.parse().expect("a matcher")], from: START, until: START, runs_workflows: false };
-        silence.covers(&Case { assets: assets.to_vec(), ..case("r", "web", START, START) })
+        silence.touches(&Case { assets: assets.to_vec(), ..case("r", "web", START, START) })
     };
     let attacked_from_lab = [host("db", None, false), host("lab", Some(Criticality::Low), true)];
     assert!(covers("asset.tag=db", &attacked_from_lab) && covers("asset.involved=lab", &attacked_from_lab));

@@ -4,7 +4,8 @@ use serde_json::json;
 use vigil_model::IncidentId;
 use vigil_respond::channel::{Author, Intent, Receipt, Reply, Subject};
 use vigil_respond::{
-    ActionKind, Case, Decision, Dispatch, Ending, Envelope, MessageKind, Notice, Outcome, Settings, Silence, Status,
+    ActionKind, Case, Decision, Dispatch, EndReason, Ending, Envelope, MessageKind, Notice, Outcome, REFUSED_RULE,
+    Settings, Silence, Status,
 };
 
 use crate::escalation::{add_dora, begin, chain, chain_starting_with, pages_until, with_policy};
@@ -29,7 +30,7 @@ fn messages(world: &World, rule: &str) -> Vec<String> {
 }
 
 fn end(world: &mut World) {
-    world.see(0, Case { ending: Ending::Ended(world.now), ..case("r", "web", START, world.now) });
+    world.see(0, Case { ending: Ending::ended(world.now, EndReason::Recovered), ..case("r", "web", START, world.now) });
 }
 
 #[test]
@@ -108,7 +109,7 @@ fn only_a_failed_job_is_told_if_it_recovers_before_anybodys_turn() {
             case.labels.insert("type".to_owned(), kind.to_owned());
             let details = vigil_respond::alerts::AlertDetails { labels: case.labels.clone(), ..Default::default() };
             case.alert = Some(details.into());
-            case.ending = Ending::Ended(START);
+            case.ending = Ending::ended(START, EndReason::Recovered);
             world.see(0, case);
             world.run_to(400);
             assert_eq!(world.deliveries.len(), count, "{kind}");
@@ -289,4 +290,18 @@ fn quiet_hours_are_named_as_a_mute_and_pass_the_page_on() {
     assert_eq!(pages_until(&mut world, 30), "ben@0");
     assert!(world.notifier(0).why(&id, world.now).join("\n").contains("Muted now by quiet hours (Dora)"));
     assert!(world.notifier(0).standing_mutes(world.now).iter().any(|mute| mute.name == "Dora" && mute.is_active));
+}
+
+#[test]
+fn a_refusal_is_reported_once_and_ends_when_the_receiver_accepts_again() {
+    let refusal = Outcome::Refused("answered 400".to_owned());
+    let settings = with_spare(&format!("{HOOK}, fallback: spare"));
+    let (mut world, _) = begin(Plan { broken: Some(("ops", refusal)), ..Plan::new(3, settings) });
+    world.run_to(900);
+    assert_eq!(messages(&world, REFUSED_RULE), ["firing to spare"]);
+    world.plan.broken = None;
+    world.rest_to(5 * 3_600);
+    world.see(0, case("disk", "db", world.now, world.now));
+    world.run_to(5 * 3_600 + 900);
+    assert_eq!(messages(&world, REFUSED_RULE).last().map(String::as_str), Some("resolved to spare"));
 }

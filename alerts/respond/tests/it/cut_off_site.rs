@@ -1,9 +1,10 @@
 //! Verifies what people hear while a site is cut off, and when it returns.
 
-use vigil_respond::{ActionKind, Case, Decision, Input, MemberProblem, Outcome, Status};
+use vigil_lifecycle::Lifecycle;
+use vigil_respond::{ActionKind, Case, Decision, MemberProblem, Outcome, Status};
 
 use crate::escalation::{chain, with_policy};
-use crate::support::{START, after, case, node, one_receiver, record};
+use crate::support::{START, after, case, node, one_receiver, proposed, record};
 use crate::world::{Plan, World};
 
 const HOUR: i64 = 3_600;
@@ -94,13 +95,14 @@ fn a_silence_ends_if_a_backlog_refutes_it_piece_by_piece() {
     whole.episode.count = 0;
     let mut rest = case("silent", "web", after(-300), START);
     rest.episode.aliases = vec![whole.episode.id];
+    rest.lifecycle = Some(Lifecycle::default());
     let mut world = World::new(1, Plan::new(1, one_receiver()));
     world.see(0, whole);
     world.run_to(60);
     world.see(0, rest.clone());
     world.run_to(70);
     rest.episode.withdrawn = true;
-    world.run(0, |notifier, now, effects| notifier.handle(Input::Case(rest), now, effects));
+    world.feed(0, proposed(rest));
     world.run_to(600);
     assert_eq!(told(&world), [Status::Firing, Status::Resolved]);
 }
@@ -124,7 +126,7 @@ fn a_report_that_arrives_before_its_author_is_passed_on_only_if_it_stays_open() 
     let mut world = World::new(1, Plan::new(3, one_receiver()));
     world.cut(&[0, 0, 1]);
     world.run_to(300);
-    world.run(0, |notifier, now, effects| notifier.handle(Input::Report(offline(30)), now, effects));
+    world.feed(0, proposed(offline(30)));
     world.run_to(400);
     assert_eq!(told(&world), []);
     world.run_to(500);

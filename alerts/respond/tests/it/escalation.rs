@@ -235,7 +235,8 @@ fn a_step_that_no_reachable_node_can_send_is_a_gap() {
     for out_of_sync in [false, true] {
         let (mut world, _) = begin(Plan { out_of_sync, ..Plan::new(2, lacking.clone()) });
         world.configure(1, with_policy(&chain()));
-        assert!(pages_until(&mut world, 100).starts_with("ana@"));
+        let pages = pages_until(&mut world, 200);
+        assert!(pages.starts_with("ana@"), "{pages}");
         assert!(gap_titles(&world).is_empty(), "the other node has the secret");
     }
 }
@@ -299,7 +300,7 @@ fn a_link_covers_the_incidents_of_its_page_and_no_later_ones() {
     }
     assert_eq!(pages_until(&mut world, 40), "ana@0 ana@0");
     let link = Link::of(&world.deliveries[0].notice, "ana", world.now).expect("it is firing");
-    let covered = world.notifier(1).memory().of_link(&link, &world.plan.settings.terms(), world.now);
+    let covered = world.notifier(1).memory().of_link(&link, world.now);
     assert_eq!(covered.iter().map(|incident| &incident.case.labels["host"]).collect::<Vec<_>>(), ["web", "db"]);
 }
 
@@ -314,7 +315,7 @@ fn the_link_of_a_bundle_covers_all_its_incidents() {
     assert!(world.deliveries.iter().any(|sent| sent.notice.is_bundle));
     for sent in &world.deliveries {
         let link = Link::of(&sent.notice, "ana", world.now).expect("it is firing");
-        let covered = world.notifier(0).memory().of_link(&link, &world.plan.settings.terms(), world.now);
+        let covered = world.notifier(0).memory().of_link(&link, world.now);
         assert_eq!(covered.len(), sent.notice.incidents.len());
     }
 }

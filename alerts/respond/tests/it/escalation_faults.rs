@@ -1,54 +1,26 @@
 //! Verifies that missing labels, edits and refusals leave nobody unpaged.
 
-use std::sync::Arc;
-
 use serde_json::{Value, json};
-use vigil_model::IncidentId;
-use vigil_respond::{Case, Labels, Outcome, Settings};
+use vigil_respond::{Outcome, Settings};
 
 use crate::escalation::{add_dora, begin, chain, chain_starting_with, pages_until, with_policy};
-use crate::support::{START, after, case, settings};
+use crate::support::{START, after, case, proposed, settings};
 use crate::world::{Plan, World};
 
-/// Begins an incident whose labels only the first `labelled` nodes have.
-fn begin_unlabelled(nodes: usize, labelled: usize, matcher: &str, is_alert: bool) -> (World, IncidentId) {
-    let route = format!("{{group_wait: 0s, group_by: [host], routes: [{{match: {matcher}, policy: p}}]}}");
+#[test]
+fn a_node_without_the_events_continues_when_the_one_that_has_them_dies() {
+    let route = "{group_wait: 0s, group_by: [host], routes: [{match: host=web, policy: p}]}";
     let routes = settings(&format!("receivers: {{ops: {{webhook: 'http://hook.invalid/'}}}}\nroute: {route}")).routes;
-    let mut world = World::new(1, Plan::new(nodes, Settings { routes, ..with_policy(&chain()) }));
-    let complete = case("r", "web", START, START);
-    let mut bare = Case::new(complete.episode.clone(), Labels::new(), String::new());
-    bare.alert = is_alert.then(Arc::default);
-    for place in 0..nodes {
-        world.hold(place, if place < labelled { complete.clone() } else { bare.clone() });
+    for nodes in [2, 3] {
+        let mut world = World::new(1, Plan::new(nodes, Settings { routes: routes.clone(), ..with_policy(&chain()) }));
+        world.run_to(1);
+        world.feed(0, proposed(case("r", "web", START, START)));
+        assert_eq!(pages_until(&mut world, 20), "ana@0");
+        world.kill(0);
+        world.run_to(300);
+        let paged: Vec<_> = world.deliveries.iter().map(|sent| &sent.receiver).collect();
+        assert_eq!(paged, ["ana", "ben", "cy", "ops"], "{nodes} nodes");
     }
-    (world, complete.episode.id)
-}
-
-#[test]
-fn a_node_without_labels_continues_when_the_first_one_dies() {
-    for (matcher, is_alert) in [("host=web", true), ("rule=r", true), ("host=web", false)] {
-        for (nodes, labelled) in [(2, 1), (3, 1), (3, 2)] {
-            let (mut world, id) = begin_unlabelled(nodes, labelled, matcher, is_alert);
-            assert_eq!(pages_until(&mut world, 20), "ana@0");
-            world.kill(0);
-            world.run_to(300);
-            let paged: Vec<_> = world.deliveries.iter().map(|sent| &sent.receiver).collect();
-            assert_eq!(paged, ["ana", "ben", "cy", "ops"], "{matcher} {is_alert} {nodes} {labelled}");
-            let why = world.notifier(nodes - 1).why(&id, world.now).join("\n");
-            assert!(!why.contains("no route"), "{why}");
-        }
-    }
-}
-
-#[test]
-fn a_node_without_labels_neither_repeats_nor_overrules_one_that_has_them() {
-    let (mut world, id) = begin_unlabelled(2, 1, "host=web", true);
-    assert!(world.notifier(1).why(&id, world.now).join("\n").contains("cannot tell which route"));
-    assert_eq!(pages_until(&mut world, 100), "ana@0 ben@1");
-    let mut rerouted = world.plan.settings.clone();
-    rerouted.routes[1].policy = None;
-    world.configure(0, rerouted);
-    assert_eq!(pages_until(&mut world, 300), "ana@0 ben@1");
 }
 
 #[test]

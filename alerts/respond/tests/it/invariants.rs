@@ -16,7 +16,7 @@ use vigil_model::{IncidentId, SilenceId, Timestamp};
 use vigil_respond::{ActionKind, Case, Decision, Input, Notifier, Silence, State, Status};
 
 use crate::escalation::{CHAIN, chain, with_policy};
-use crate::support::{START, after, case, node};
+use crate::support::{START, after, case, contents, node};
 use crate::world::{Plan, World};
 
 /// The hosts of the incidents, named after what happens to each.
@@ -170,8 +170,7 @@ impl Run {
 
     fn state(&self, place: usize, host: &str) -> Option<State> {
         let notifier = self.world.nodes[place].machine.as_ref()?;
-        let incident =
-            notifier.memory().incident(&id_of(host), &notifier.settings().terms(), self.world.clock(place))?;
+        let incident = notifier.memory().incident(&id_of(host), self.world.clock(place))?;
         Some(incident.state)
     }
 
@@ -233,7 +232,10 @@ impl Run {
         }
         let replays = [1, 2].map(|copies| self.replay_shuffled(copies));
         for replay in &replays {
-            assert!(replay.memory() == self.world.notifier(0).memory(), "I5, seed {seed}");
+            assert!(
+                contents(replay.memory(), now) == contents(self.world.notifier(0).memory(), now),
+                "I5, seed {seed}"
+            );
         }
         for id in HOSTS.map(id_of) {
             assert_eq!(replays[0].why(&id, now), replays[1].why(&id, now), "I5, seed {seed}");
@@ -243,7 +245,7 @@ impl Run {
     fn replay_shuffled(&mut self, copies: usize) -> Notifier {
         let mut inputs = Vec::new();
         for _ in 0..copies {
-            inputs.extend(HOSTS.map(case_of).map(Input::Case));
+            inputs.extend(self.world.entries(0));
             inputs.extend(self.world.records(0).map(|(_, recorded)| Input::Action(recorded.clone())));
         }
         let mut notifier = Notifier::new(node(9), self.world.plan.settings.clone());

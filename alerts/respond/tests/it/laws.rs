@@ -2,16 +2,15 @@
 
 use proptest::collection::vec;
 use proptest::prelude::*;
-use vigil_model::{IncidentId, SilenceId};
+use vigil_model::{IncidentId, RecordBuilder, Records, Severity, SilenceId};
 use vigil_respond::limits::SILENCES_MAX;
 use vigil_respond::{
-    Action, ActionKind, Case, Decision, IncidentTimeouts, Incidents, NoticeRecord, Recorded, Silence, State, Status,
+    Action, ActionKind, Case, Decision, EndReason, Ending, Entry, Incidents, NoticeRecord, Recorded, Silence, State,
+    Status,
 };
 
 use crate::actions::notice_record;
-use crate::support::{Random, START, after, case, recorded};
-
-const TERMS: IncidentTimeouts = IncidentTimeouts { resolve_after: 86_400_000, late_after: Some(900_000) };
+use crate::support::{Random, START, after, case, contents, enter, entries, record, recorded};
 
 const HOSTS: [&str; 3] = ["web1", "web2", "db1"];
 
@@ -66,6 +65,7 @@ fn cases() -> Vec<Case> {
     let alias = IncidentId([1; 16]);
     cases[1].episode.aliases = vec![alias];
     cases[2].episode.aliases = vec![alias];
+    cases[0].ending = Ending::ended(after(300), EndReason::RuleChanged);
     cases
 }
 
@@ -79,7 +79,7 @@ fn fold(cases: &[Case], actions: &[Recorded], seed: u64) -> Incidents {
     let mut incidents = Incidents::default();
     for (_, n) in inputs {
         match n.checked_sub(cases.len()) {
-            None => incidents.see(cases[n].clone()),
+            None => enter(&mut incidents, cases[n].clone()),
             Some(n) => incidents.act(actions[n].clone()),
         }
     }
@@ -90,8 +90,7 @@ proptest! {
     #[test]
     fn order_and_repetition_change_nothing(actions in actions(), seeds in (any::<u64>(), any::<u64>()), at in 0_i64..2_000) {
         let (a, b) = (fold(&cases(), &actions, seeds.0), fold(&cases(), &actions, seeds.1));
-        prop_assert_eq!(&a, &b);
-        prop_assert_eq!(a.all(&TERMS, after(at)), b.all(&TERMS, after(at)));
+        prop_assert_eq!(contents(&a, after(at)), contents(&b, after(at)));
     }
 
     #[test]
@@ -99,13 +98,14 @@ proptest! {
         let now = after(days * 86_400);
         let (mut a, mut b) = (fold(&cases(), &actions, seeds.0), fold(&cases(), &actions, seeds.1));
         // One expires daily, the other only once.
-        (0..=days).for_each(|day| a.forget(after(day * 86_400)));
-        b.forget(now);
-        prop_assert_eq!(&a, &b);
+        let forget = |incidents: &mut Incidents, day: i64| incidents.forget(after((day - 400) * 86_400), after(day * 86_400));
+        (0..=days).for_each(|day| forget(&mut a, day));
+        forget(&mut b, days);
+        prop_assert_eq!(contents(&a, now), contents(&b, now));
         // Expired actions that an offline node sends again expire again.
         actions.iter().for_each(|action| a.act(action.clone()));
-        a.forget(now);
-        prop_assert_eq!(a, b);
+        forget(&mut a, days);
+        prop_assert_eq!(contents(&a, now), contents(&b, now));
     }
 
     #[test]
@@ -123,11 +123,11 @@ proptest! {
     #[test]
     fn all_names_of_an_incident_lead_to_it(actions in actions(), seed in any::<u64>(), at in 0_i64..600) {
         let incidents = fold(&cases(), &actions, seed);
-        let all = incidents.all(&TERMS, after(at));
+        let all = incidents.all(after(at));
         prop_assert_eq!(all.len(), 2, "the second and the third are one");
         for incident in all {
             for name in &incident.names {
-                prop_assert_eq!(incidents.incident(name, &TERMS, after(at)), Some(incident.clone()));
+                prop_assert_eq!(incidents.incident(name, after(at)), Some(incident.clone()));
             }
         }
     }
@@ -137,7 +137,7 @@ fn state_after(decisions: &[(i64, Decision)], at: i64) -> State {
     let mut incidents = Incidents::default();
     let case = case("rule", "web1", START, after(10));
     let id = case.episode.id;
-    incidents.see(case);
+    enter(&mut incidents, case);
     for (seq, (at, decision)) in decisions.iter().enumerate() {
         let action = Action {
             at: after(*at),
@@ -147,7 +147,7 @@ fn state_after(decisions: &[(i64, Decision)], at: i64) -> State {
         };
         incidents.act(recorded(1, seq as u64, action));
     }
-    incidents.incident(&id, &TERMS, after(at)).expect("it is known").state
+    incidents.incident(&id, after(at)).expect("it is known").state
 }
 
 #[test]
@@ -167,35 +167,73 @@ fn evidence_after_the_end_opens_an_incident_again() {
 }
 
 #[test]
-fn incidents_become_historical_or_quiet_without_input() {
-    assert_eq!(state_after(&[], 900), State::Open);
-    assert_eq!(state_after(&[], 911), State::Historical);
-    assert_eq!(state_after(&[(20, Decision::Note)], 911), State::Open, "a user has seen it");
-    assert_eq!(state_after(&[], 86_410), State::Quiet);
-    assert_eq!(state_after(&[(20, Decision::Acknowledge(None))], 86_409).name(), "acknowledged");
-    assert_eq!(
-        state_after(&[(20, Decision::Acknowledge(None))], 86_410),
-        State::Quiet,
-        "also while it is acknowledged"
-    );
-    let for_days = Decision::Acknowledge(Some(after(200_000)));
-    assert_eq!(state_after(&[(20, for_days)], 200_001), State::Quiet, "what is over does not wake again");
+fn time_alone_changes_no_incident() {
+    let year = 366 * 86_400;
+    assert_eq!(state_after(&[], year), State::Open);
+    assert_eq!(state_after(&[(20, Decision::Acknowledge(None))], year).name(), "acknowledged");
 }
 
 #[test]
-fn late_evidence_is_history_and_takes_nothing_from_a_known_incident() {
-    let known = case("rule", "web1", START, after(10));
-    let id = known.episode.id;
-    let mut late = Case { late: true, ..case("rule", "web1", START, after(100_000)) };
-    late.episode.count = 1;
-    for cases in [[known.clone(), late.clone()], [late.clone(), known.clone()]] {
-        let mut incidents = Incidents::default();
-        cases.into_iter().for_each(|case| incidents.see(case));
-        assert_eq!(*incidents.incident(&id, &TERMS, after(20)).expect("it is known").case, known);
-    }
+fn an_acknowledgement_is_kept_for_as_long_as_its_incident_lasts() {
     let mut incidents = Incidents::default();
-    incidents.see(late);
-    assert_eq!(incidents.incident(&id, &TERMS, after(20)).expect("it is known").state, State::Historical);
+    enter(&mut incidents, case("rule", HOSTS[0], START, START));
+    let kind = ActionKind::Incident(incident(0), Decision::Acknowledge(None));
+    incidents.act(recorded(1, 0, Action { at: START, by: "a".to_owned(), note: String::new(), kind }));
+    let now = after(500 * 86_400);
+    incidents.forget(after(100 * 86_400), now);
+    assert_eq!(incidents.incident(&incident(0), now).expect("it is kept").state.name(), "acknowledged");
+}
+
+/// Draws what one member may have recorded about the incident of the first host.
+fn account() -> impl Strategy<Value = Case> {
+    let end = proptest::option::of((0_i64..4, 0_usize..4));
+    (0_i64..3, 3_i64..6, end, 0_i64..3, 0_u64..3, any::<bool>()).prop_map(
+        |(from, to, end, stated, generation, late)| {
+            let mut case = Case { late, ..case("rule", HOSTS[0], after(from), after(to)) };
+            case.episode.aliases = Vec::from_iter((from > 0).then(|| incident(0)));
+            case.episode.count = (to - from).unsigned_abs();
+            case.episode.severity = [Severity::Low, Severity::High, Severity::Critical][generation as usize];
+            case.filing.version.generation = generation;
+            case.filing.opened = after(from + stated);
+            case.filing.stated = after(to + stated);
+            if let Some((at, reason)) = end {
+                case.ending = Ending::ended(after(to + at), EndReason::ALL[reason]);
+            }
+            case
+        },
+    )
+}
+
+proptest! {
+    #[test]
+    fn accounts_of_one_incident_merge_in_any_order(accounts in vec(account(), 1..6), seeds in (any::<u64>(), any::<u64>())) {
+        let [a, b] = [seeds.0, seeds.1].map(|seed| fold(&accounts, &[], seed).all(after(60)));
+        prop_assert_eq!(a.len(), 1);
+        let first = accounts.iter().map(|case| (case.late, case.filing.opened, case.episode.id)).min().expect("there is one");
+        prop_assert_eq!(a[0].id, first.2, "it keeps the id with which it was first open");
+        prop_assert_eq!(a, b);
+    }
+
+    #[test]
+    fn an_incident_is_read_as_it_was_written(account in account()) {
+        let mut read = Incidents::default();
+        for entry in entries(account.clone()) {
+            let (mut fields, mut records) = (RecordBuilder::new(), Records::new());
+            entry.write(&mut fields);
+            records.push(&mut fields, entry.at(), false).expect("it is small");
+            read.enter(record(1, 1), Entry::read(&records.get(0).expect("one record")).expect("an entry"), START);
+        }
+        prop_assert_eq!(read.all(START), fold(&[account], &[], 0).all(START));
+    }
+}
+
+#[test]
+fn an_incident_is_historical_only_if_no_member_has_learnt_of_it_in_time() {
+    let timely = case("rule", "web1", START, after(10));
+    let late = Case { late: true, ..timely.clone() };
+    let state = |cases: &[Case]| fold(cases, &[], 0).all(after(20)).remove(0).state;
+    assert_eq!(state(&[late.clone(), timely]), State::Open);
+    assert_eq!(state(&[late]), State::Historical);
 }
 
 #[test]
@@ -225,15 +263,15 @@ fn a_flood_of_actions_displaces_only_its_own_in_any_order() {
     actions.extend(flood.map(|seq| recorded(2, seq, action(30, "bot", ActionKind::Incident(other, Decision::Note)))));
     let fold = |actions: &[Recorded]| {
         let mut incidents = Incidents::default();
-        incidents.see(known.clone());
+        enter(&mut incidents, known.clone());
         actions.iter().for_each(|action| incidents.act(action.clone()));
         incidents
     };
     let incidents = fold(&actions);
-    assert_eq!(incidents.incident(&id, &TERMS, after(40)).expect("it is known").state.name(), "acknowledged");
-    assert_eq!(incidents.flooding_member(), Some(crate::support::node(2)));
+    assert_eq!(incidents.incident(&id, after(40)).expect("it is known").state.name(), "acknowledged");
+    assert_eq!(incidents.flooding_member(after(40)), Some(crate::support::node(2)));
     actions.reverse();
-    assert!(fold(&actions) == incidents);
+    assert!(contents(&fold(&actions), after(40)) == contents(&incidents, after(40)));
 }
 
 #[test]
@@ -246,13 +284,4 @@ fn silences_beyond_the_limit_of_one_node_all_keep_muting() {
     }
     assert_eq!(incidents.silences().active(after(100)).len(), SILENCES_MAX + 1);
     assert!(incidents.silences().is_full(after(100)));
-}
-
-#[test]
-fn a_decision_in_the_log_makes_its_incident_known_before_its_case() {
-    let mut incidents = Incidents::default();
-    let kind = ActionKind::Incident(incident(0), Decision::Acknowledge(None));
-    incidents.act(recorded(1, 0, Action { at: START, by: "a".to_owned(), note: String::new(), kind }));
-    assert!(incidents.has_incident_of(&case("rule", HOSTS[0], START, START)));
-    assert!(!incidents.has_incident_of(&case("rule", HOSTS[1], START, START)));
 }

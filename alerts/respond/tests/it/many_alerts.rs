@@ -2,6 +2,7 @@
 
 use vigil_lifecycle::Relapses;
 use vigil_model::{GroupKey, Severity};
+use vigil_respond::EndReason;
 use vigil_respond::alerts::{AlertBook, AlertKey, AlertReport, AlertSource, ReportedState};
 use vigil_respond::limits::{ALERT_RUNS_MAX, ALERTS_MAX};
 
@@ -19,7 +20,7 @@ fn fire(book: &mut AlertBook, key: &AlertKey, second: i64) {
 
 fn resolve(book: &mut AlertBook, key: &AlertKey, since: i64) {
     let ended = after(since + 1);
-    let state = ReportedState::Resolved { ended };
+    let state = ReportedState::Resolved { ended, reason: EndReason::Recovered };
     book.add(&AlertReport { key: key.clone(), since: after(since), at: ended, state }, ended);
 }
 
@@ -39,7 +40,7 @@ fn a_flood_of_ended_alerts_does_not_displace_an_old_open_one() {
 fn an_open_alert_keeps_its_beginning_however_often_senders_restart() {
     let mut book = AlertBook::default();
     (0..3 * ALERT_RUNS_MAX as i64).for_each(|second| fire(&mut book, &key(0), second));
-    let cases = book.changed_cases(|_| None);
+    let cases = Vec::from_iter(book.take_proposals(|_| None).into_iter().map(|proposal| proposal.case));
     assert_eq!(cases.iter().map(|case| case.episode.id).collect::<Vec<_>>(), [key(0).incident(after(0))]);
     assert!(cases[0].episode.aliases.len() < ALERT_RUNS_MAX);
 }
@@ -55,5 +56,5 @@ fn an_alert_that_has_come_and_gone_very_often_still_opens() {
     fire(&mut book, &key(0), last);
     let occurrence = book.standing(&key(0)).expect("it is known").occurrence;
     assert_eq!((occurrence.since, occurrence.is_open()), (after(last), true));
-    assert_eq!(book.changed_cases(|_| None).len(), ALERT_RUNS_MAX);
+    assert_eq!(book.take_proposals(|_| None).len(), ALERT_RUNS_MAX);
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use vigil_model::{IncidentId, NoticeId, Timestamp};
 use vigil_respond::limits::NOTICE_INCIDENTS_MAX;
+use vigil_respond::registrar::DetectionProgress;
 use vigil_respond::{
     Action, ActionKind, Case, Decision, Effect, Input, Notice, NoticeRecord, Notifier, Outcome, Recorded, Silence,
     State, Status, TimelineEntry,
@@ -11,7 +12,7 @@ use vigil_respond::{
 use vigil_turns::{Member, Roster};
 
 use crate::actions::notice_record;
-use crate::support::{START, after, case, node, one_receiver, recorded, settings};
+use crate::support::{START, after, case, next_step, node, notifier, one_receiver, proposed, recorded, settings, step};
 use crate::world::{Plan, World};
 
 /// One notifier in a cluster of `members`, driven manually.
@@ -22,7 +23,7 @@ struct Machine {
 
 impl Machine {
     fn new(me: u8, members: u8) -> Machine {
-        let mut machine = Machine { notifier: Notifier::new(node(me), one_receiver()), written: 0 };
+        let mut machine = Machine { notifier: notifier(me, one_receiver()), written: 0 };
         machine.feed(Input::Roster(roster(members, in_reach(members))), START);
         machine
     }
@@ -30,7 +31,7 @@ impl Machine {
     /// Feeds an input, and the notifier's own records back to it. Returns the notifications to send.
     fn feed(&mut self, input: Input, now: Timestamp) -> Vec<Notice> {
         let mut effects = Vec::new();
-        self.notifier.handle(input, now, &mut effects);
+        step(&mut self.notifier, input, now, &mut effects);
         self.perform(effects, now)
     }
 
@@ -49,6 +50,7 @@ impl Machine {
                     self.written += 1;
                     sent.extend(self.feed(Input::Action(recorded(1, self.written, action)), now));
                 }
+                Effect::Record(_) => {}
                 Effect::Send { notice, .. } => sent.push(*notice),
             }
         }
@@ -58,7 +60,7 @@ impl Machine {
     /// Advances time to `until`, waking the notifier when it requests it.
     fn wait(&mut self, until: Timestamp) -> Vec<Notice> {
         let mut sent = Vec::new();
-        while let Some(at) = self.notifier.wake_at().filter(|at| *at <= until) {
+        while let Some(at) = next_step(&self.notifier).filter(|at| *at <= until) {
             sent.extend(self.feed(Input::Wake, at));
         }
         sent
@@ -71,7 +73,7 @@ impl Machine {
 
     fn delivered(&mut self, until: Timestamp) -> Vec<Notice> {
         let mut notified = Vec::new();
-        while let Some(at) = self.notifier.wake_at().filter(|at| *at <= until) {
+        while let Some(at) = next_step(&self.notifier).filter(|at| *at <= until) {
             for notice in self.feed(Input::Wake, at) {
                 let id = vigil_model::NoticeId::parse(&notice.id).expect("an id");
                 self.answer(id, Outcome::Delivered(String::new()), at);
@@ -94,14 +96,14 @@ fn roster(members: u8, reachable: Vec<bool>) -> Roster {
 
 fn notified_by_another(machine: &Machine, case: &Case, status: Status, as_of: Timestamp, at: Timestamp) -> Input {
     // The topic id is derived, so get it from a notifier with the same settings.
-    let mut other_machine =
-        Machine { notifier: Notifier::new(node(1), machine.notifier.settings().clone()), written: 0 };
+    let mut other = notifier(1, machine.notifier.settings().clone());
     let mut effects = Vec::new();
-    other_machine.notifier.handle(Input::Roster(roster(1, in_reach(1))), START, &mut effects);
-    other_machine.notifier.handle(Input::Case(case.clone()), START, &mut effects);
+    step(&mut other, Input::Roster(roster(1, in_reach(1))), START, &mut effects);
+    step(&mut other, proposed(case.clone()), START, &mut effects);
+    effects.clear();
     while effects.is_empty() {
-        let at = other_machine.notifier.wake_at().expect("there is a notification to send");
-        other_machine.notifier.handle(Input::Wake, at, &mut effects);
+        let at = next_step(&other).expect("there is a notification to send");
+        step(&mut other, Input::Wake, at, &mut effects);
     }
     let Some(Effect::Append(Action { kind: ActionKind::Attempt(attempt), .. })) = effects.first() else {
         panic!("an attempt comes first: {effects:?}")
@@ -117,7 +119,7 @@ fn notified_by_another(machine: &Machine, case: &Case, status: Status, as_of: Ti
 fn alertmanager_4108_the_state_is_checked_before_every_attempt() {
     let mut machine = Machine::new(1, 1);
     let case = case("disk", "db1", START, START);
-    machine.feed(Input::Case(case.clone()), START);
+    machine.feed(proposed(case.clone()), START);
     let sent = machine.wait(after(6));
     assert_eq!(sent.len(), 1);
     let id = vigil_model::NoticeId::parse(&sent[0].id).expect("an id");
@@ -135,9 +137,9 @@ fn alertmanager_3283_stale_state_does_not_contradict_newer_state() {
     let old = case("disk", "db1", START, after(10));
     let notified = notified_by_another(&machine, &old, Status::Resolved, after(50), after(60));
     machine.feed(notified, after(60));
-    machine.feed(Input::Case(old.clone()), after(61));
+    machine.feed(proposed(old.clone()), after(61));
     assert_eq!(machine.wait(after(800)), [], "a better informed node reported it resolved");
-    machine.feed(Input::Case(case("disk", "db1", START, after(801))), after(801));
+    machine.feed(proposed(case("disk", "db1", START, after(801))), after(801));
     assert_eq!(machine.wait(after(820)).len(), 1, "now this node knows more");
 }
 
@@ -146,12 +148,13 @@ fn alertmanager_3283_stale_state_does_not_contradict_newer_state() {
 fn a_node_whose_detection_lags_does_not_resolve_what_a_peer_reported() {
     let mut machine = Machine::new(1, 1);
     let old = case("disk", "db1", START, after(10));
-    machine.notifier.set_detected_until(after(10));
+    let detected_until = |until| DetectionProgress { until, of_waiting_rules: [].into(), overflowing: [].into() };
+    machine.notifier.set_progress(detected_until(after(10)));
     machine.feed(notified_by_another(&machine, &old, Status::Firing, after(50), after(60)), after(60));
-    machine.feed(Input::Case(old), after(61));
+    machine.feed(proposed(old), after(61));
     assert_eq!(machine.deliver(after(100_000)), []);
-    machine.notifier.set_detected_until(after(100_000));
-    assert_eq!(machine.deliver(after(110_000)), [Status::Resolved], "the newer evidence never came");
+    machine.notifier.set_progress(detected_until(after(100_000)));
+    assert_eq!(machine.deliver(after(110_000)).last(), Some(&Status::Resolved), "the newer evidence never came");
 }
 
 /// A mail server may take half a minute to accept a message. Retrying meanwhile would send it twice.
@@ -161,7 +164,7 @@ fn a_slow_mail_server_gets_a_message_once() {
     let text =
         "receivers:\n  ops:\n    email: {server: mail.example.org, from: vigil@example.org, to: ops@example.org}\n";
     machine.notifier.set_settings(settings(text), START);
-    machine.feed(Input::Case(case("disk", "db1", START, START)), START);
+    machine.feed(proposed(case("disk", "db1", START, START)), START);
     assert_eq!(machine.wait(after(36)).len(), 1);
     assert_eq!(machine.wait(after(60)).len(), 1, "without an answer it is tried again");
 }
@@ -171,9 +174,9 @@ fn a_slow_mail_server_gets_a_message_once() {
 fn an_incident_goes_on_when_its_newest_event_is_erased() {
     let mut machine = Machine::new(1, 1);
     let known = case("disk", "db1", START, after(10));
-    machine.feed(Input::Case(known), after(10));
+    machine.feed(proposed(known), after(10));
     assert_eq!(machine.deliver(after(20)), [Status::Firing]);
-    machine.feed(Input::Case(case("disk", "db1", START, START)), after(30));
+    machine.feed(proposed(case("disk", "db1", START, START)), after(30));
     assert_eq!(machine.deliver(after(5 * 3_600)), [Status::Firing], "a reminder");
     let mut notified = machine.deliver(after(72 * 3_600));
     notified.retain(|status| *status == Status::Resolved);
@@ -198,7 +201,7 @@ fn alertmanager_3457_an_ended_silence_does_not_come_back() {
         machine.feed(Input::Action(recorded(2, 1, action(START, ActionKind::Silence(silence.clone())))), at);
         let case = case("disk", "db1", at, at);
         let id = case.episode.id;
-        machine.feed(Input::Case(case), at);
+        machine.feed(proposed(case), at);
         let (incident, _) = machine.notifier.incident(&id, at).expect("it is known");
         assert_eq!(incident.state, State::Open);
     }
@@ -231,7 +234,7 @@ fn grafana_125705_all_may_think_that_they_are_first() {
     for (place, machine) in machines.iter_mut().enumerate() {
         let alone = (0..3).map(|other| other == place).collect();
         machine.feed(Input::Roster(roster(3, alone)), START);
-        machine.feed(Input::Case(case.clone()), START);
+        machine.feed(proposed(case.clone()), START);
     }
     let mut senders = 0;
     let mut written = 0;
@@ -244,13 +247,14 @@ fn grafana_125705_all_may_think_that_they_are_first() {
         for (place, machine) in machines.iter_mut().enumerate() {
             let mut effects = Vec::new();
             let records = arrived.iter().cloned().map(Input::Action);
-            records.chain([Input::Wake]).for_each(|input| machine.notifier.handle(input, now, &mut effects));
+            records.chain([Input::Wake]).for_each(|input| step(&mut machine.notifier, input, now, &mut effects));
             while let Some(effect) = effects.pop() {
                 match effect {
                     Effect::Append(action) => {
                         written += 1;
                         on_their_way.push((now.plus_millis(100), recorded(place as u8 + 1, written, action)));
                     }
+                    Effect::Record(_) => {}
                     Effect::Send { id, .. } => {
                         senders += 1;
                         let outcome = Outcome::Delivered(String::new());
@@ -287,7 +291,7 @@ fn keep_1549_two_sides_make_one_ticket() {
         let mut machine = Machine::new(me, 2);
         let alone = (1..=2).map(|other| other == me).collect();
         machine.feed(Input::Roster(roster(2, alone)), START);
-        machine.feed(Input::Case(case("disk", "db1", START, START)), START);
+        machine.feed(proposed(case("disk", "db1", START, START)), START);
         machine.wait(after(30)).remove(0)
     });
     assert_eq!(notices[0], notices[1]);
@@ -301,11 +305,11 @@ fn a_receiver_that_refuses_is_replaced_and_reported() {
                 route:\n  receiver: ops\n";
     let mut machine = Machine::new(1, 1);
     machine.notifier.set_settings(settings(text), START);
-    machine.feed(Input::Case(case("disk", "db1", START, START)), START);
+    machine.feed(proposed(case("disk", "db1", START, START)), START);
     let mut effects = Vec::new();
     let mut notified = Vec::new();
-    while let Some(at) = machine.notifier.wake_at().filter(|at| *at <= after(60)) {
-        machine.notifier.handle(Input::Wake, at, &mut effects);
+    while let Some(at) = next_step(&machine.notifier).filter(|at| *at <= after(60)) {
+        step(&mut machine.notifier, Input::Wake, at, &mut effects);
         while let Some(effect) = effects.pop() {
             match effect {
                 Effect::Append(action) => {
@@ -313,6 +317,7 @@ fn a_receiver_that_refuses_is_replaced_and_reported() {
                     let record = recorded(1, machine.written, action);
                     machine.notifier.handle(Input::Action(record), at, &mut effects);
                 }
+                Effect::Record(_) => {}
                 Effect::Send { receiver, id, notice, .. } => {
                     let refuses = receiver == "ops";
                     notified.push((receiver, notice.title));
@@ -353,7 +358,7 @@ fn a_grace_period_longer_than_page_within_still_notifies() {
     let mut machine = Machine::new(1, 1);
     let mut missing = case("backup-missing", "db1", START, START);
     missing.episode.due = after(3_600);
-    machine.feed(Input::Case(missing), after(3_601));
+    machine.feed(proposed(missing), after(3_601));
     assert_eq!(machine.deliver(after(3_700)), [Status::Firing]);
 }
 
@@ -363,7 +368,7 @@ fn an_incident_that_fires_again_gets_new_notification_ids() {
     let mut machine = Machine::new(1, 1);
     let mut sent = Vec::new();
     for day in [0, 2, 4] {
-        machine.feed(Input::Case(case("disk", "db1", START, after(day * DAY))), after(day * DAY));
+        machine.feed(proposed(case("disk", "db1", START, after(day * DAY))), after(day * DAY));
         sent.extend(machine.delivered(after((day + 2) * DAY - 1)));
     }
     assert_eq!(sent.iter().filter(|notice| notice.status == Status::Resolved).count(), 3);
@@ -378,7 +383,7 @@ fn an_incident_that_was_over_for_days_is_notified_when_it_is_reopened() {
     let mut machine = Machine::new(1, 1);
     let disk = case("disk", "db1", START, START);
     let kind = ActionKind::Incident(disk.episode.id, Decision::Reopen);
-    machine.feed(Input::Case(disk), START);
+    machine.feed(proposed(disk), START);
     assert_eq!(machine.deliver(after(WEEK)).last(), Some(&Status::Resolved));
     let reopen = machine.notifier.act("admin", "", kind, after(WEEK));
     let sent = machine.feed(Input::Action(recorded(2, 1, reopen)), after(WEEK));
@@ -388,8 +393,8 @@ fn an_incident_that_was_over_for_days_is_notified_when_it_is_reopened() {
 #[test]
 fn an_incident_that_was_over_by_a_clock_that_ran_ahead_is_notified_when_the_clock_is_set() {
     let mut machine = Machine::new(1, 1);
-    machine.feed(Input::Case(case("disk", "db1", START, START)), after(7 * 86_400));
-    machine.feed(Input::Case(case("disk", "db2", START, START)), after(1));
+    machine.feed(proposed(case("disk", "db1", START, START)), after(7 * 86_400));
+    machine.feed(proposed(case("disk", "db2", START, START)), after(1));
     let sent = machine.delivered(after(100));
     assert_eq!(sent.iter().map(|notice| notice.incidents.len()).sum::<usize>(), 2);
 }
@@ -402,7 +407,7 @@ fn a_busy_topic_records_each_incident_once_per_reminder() {
     let count = 120;
     for number in 0..count {
         let now = after(number * 300);
-        machine.feed(Input::Case(case("disk", &format!("db{number}"), now, now)), now);
+        machine.feed(proposed(case("disk", &format!("db{number}"), now, now)), now);
         let [notice] = &machine.delivered(after(number * 300 + 299))[..] else { panic!("one per interval") };
         assert_eq!(notice.incidents.len() as i64, number + 1, "the receiver still sees all of them");
         assert!(ids.insert(notice.id.clone()));
@@ -421,16 +426,16 @@ fn a_thread_keeps_counting_after_its_newest_incidents_have_ended() {
     let mut machine = Machine::new(1, 1);
     let text = "receivers:\n  ops:\n    webhook: https://ops.example.org/hook\n    resolved: false\n";
     machine.notifier.set_settings(settings(text), START);
-    machine.feed(Input::Case(case("disk", "db0", START, START)), START);
+    machine.feed(proposed(case("disk", "db0", START, START)), START);
     let mut repeats: Vec<u32> = machine.delivered(after(599)).iter().map(|notice| notice.repeat).collect();
     for number in 1..4 {
         let now = after(number * 600);
         let later = after(number * 600 + 100);
         let mut short = case("disk", &format!("db{number}"), now, now);
-        machine.feed(Input::Case(short.clone()), now);
+        machine.feed(proposed(short.clone()), now);
         repeats.extend(machine.delivered(later).iter().map(|notice| notice.repeat));
         short.episode.withdrawn = true;
-        machine.feed(Input::Case(short), later);
+        machine.feed(proposed(short), later);
         repeats.extend(machine.delivered(after(number * 600 + 599)).iter().map(|notice| notice.repeat));
     }
     assert_eq!(repeats, [0, 1, 2, 3]);
@@ -440,7 +445,7 @@ fn a_thread_keeps_counting_after_its_newest_incidents_have_ended() {
 fn a_notification_dated_in_the_future_does_not_block_its_topic() {
     let mut fast = Machine::new(1, 1);
     let disk = case("disk", "db1", START, START);
-    fast.feed(Input::Case(disk.clone()), START);
+    fast.feed(proposed(disk.clone()), START);
     assert_eq!(fast.deliver(after(100)), [Status::Firing]);
     let (_, timeline) = fast.notifier.incident(&disk.episode.id, after(100)).expect("it is open");
     let Some(TimelineEntry::Done(sent)) = timeline.last() else { panic!("it was sent last") };
@@ -448,9 +453,9 @@ fn a_notification_dated_in_the_future_does_not_block_its_topic() {
 
     let mut machine = Machine::new(1, 1);
     machine.feed(Input::Action(recorded(2, 1, postdated)), after(100));
-    machine.feed(Input::Case(disk), after(100));
+    machine.feed(proposed(disk), after(100));
     assert_eq!(machine.deliver(after(600)), [Status::Firing], "one reminder, since the time is unknown");
-    machine.feed(Input::Case(case("disk", "db2", after(600), after(600))), after(600));
+    machine.feed(proposed(case("disk", "db2", after(600), after(600))), after(600));
     assert_eq!(machine.deliver(after(3_600)), [Status::Firing]);
 }
 
@@ -458,11 +463,11 @@ fn a_notification_dated_in_the_future_does_not_block_its_topic() {
 fn a_new_incident_is_notified_however_many_are_open() {
     let mut machine = Machine::new(1, 1);
     for number in 0..NOTICE_INCIDENTS_MAX {
-        machine.feed(Input::Case(case("disk", &format!("db{number}"), START, START)), START);
+        machine.feed(proposed(case("disk", &format!("db{number}"), START, START)), START);
     }
     assert_eq!(machine.deliver(after(600)), [Status::Firing]);
     let new = case("disk", "new", after(600), after(600));
-    machine.feed(Input::Case(new.clone()), after(600));
+    machine.feed(proposed(new.clone()), after(600));
     let [notice] = &machine.delivered(after(3_600))[..] else { panic!("exactly one") };
     assert!(notice.incidents.contains(&new.episode.id));
 }
@@ -472,7 +477,7 @@ fn every_incident_of_a_large_burst_is_notified() {
     let mut machine = Machine::new(1, 1);
     let count = 5 * NOTICE_INCIDENTS_MAX + 1;
     for number in 0..count {
-        machine.feed(Input::Case(case("disk", &format!("db{number}"), START, START)), START);
+        machine.feed(proposed(case("disk", &format!("db{number}"), START, START)), START);
     }
     let notified: BTreeSet<_> = machine.delivered(after(3_600)).into_iter().flat_map(|it| it.incidents).collect();
     assert_eq!(notified.len(), count);
@@ -482,17 +487,17 @@ fn every_incident_of_a_large_burst_is_notified() {
 #[test]
 fn more_evidence_after_notifying_and_a_new_round_trip_time_cause_no_evaluation() {
     let mut machine = Machine::new(1, 1);
-    machine.feed(Input::Case(case("disk", "db1", START, START)), START);
+    machine.feed(proposed(case("disk", "db1", START, START)), START);
     assert_eq!(machine.deliver(after(100)), [Status::Firing]);
     let planned = machine.notifier.wake_at();
     let more = case("disk", "db1", START, after(100));
-    machine.feed(Input::Case(more.clone()), after(100));
+    machine.feed(proposed(more.clone()), after(100));
     machine.feed(Input::Roster(Roster { gossip_p99: 501, ..roster(1, in_reach(1)) }), after(100));
     assert_eq!(machine.notifier.wake_at(), planned);
 
     let mut withdrawn = more;
     withdrawn.episode.withdrawn = true;
-    machine.feed(Input::Case(withdrawn), after(100));
+    machine.feed(proposed(withdrawn), after(100));
     assert_ne!(machine.notifier.wake_at(), planned);
 }
 
@@ -504,9 +509,9 @@ fn evidence_for_a_later_case_causes_no_evaluation_and_keeps_the_incident_open() 
     let later = |to| {
         let mut later = case("disk", "db1", after(5), to);
         later.episode.aliases = vec![first.episode.id];
-        Input::Case(later)
+        proposed(later)
     };
-    machine.feed(Input::Case(first.clone()), after(10));
+    machine.feed(proposed(first.clone()), after(10));
     machine.feed(later(after(10)), after(10));
     assert_eq!(machine.deliver(after(100)), [Status::Firing]);
     let planned = machine.notifier.wake_at();

@@ -3,7 +3,7 @@
 use vigil_respond::{Action, ActionKind, Case, Cover, Decision, Effect, Input, Notifier, Silence, State};
 use vigil_turns::{Member, Roster};
 
-use crate::support::{START, after, case, node, one_receiver, record, recorded, settings};
+use crate::support::{START, after, case, contents, entries, node, one_receiver, record, recorded, settings};
 
 /// The author of the evidence in [`case`].
 const SHOP: u8 = 9;
@@ -19,8 +19,12 @@ fn decided(decision: Decision, seconds: i64) -> Action {
 
 fn hub() -> Notifier {
     let mut hub = Notifier::new(node(1), one_receiver());
-    hub.apply(Input::Case(of_shop()), START);
+    enter(&mut hub, of_shop());
     hub
+}
+
+fn enter(notifier: &mut Notifier, case: Case) {
+    entries(case).into_iter().for_each(|entry| notifier.apply(Input::Entry(record(1, 9), entry), START));
 }
 
 fn state(notifier: &Notifier) -> State {
@@ -34,20 +38,20 @@ fn a_decision_counts_only_while_all_evidence_is_from_its_author() {
     assert_eq!(state(&hub), State::Open, "another shop has no say");
     hub.apply_for_site(recorded(SHOP, 0, decided(Decision::Acknowledge(None), 2)), START);
     assert!(matches!(state(&hub), State::Acknowledged(_)));
-    hub.apply(Input::Case(Case { sole_site: None, ..of_shop() }), START);
+    enter(&mut hub, Case { sole_site: None, ..of_shop() });
     assert_eq!(state(&hub), State::Open);
 }
 
 #[test]
 fn silences_and_referrals_of_a_restricted_member_are_ignored() {
     let mut hub = hub();
-    let before = hub.memory().clone();
+    let before = contents(hub.memory(), START);
     let referral = decided(Decision::Refer("board".to_owned()), 1);
     let silence =
         Silence { tests: vec!["host=till".parse().unwrap()], from: START, until: after(600), runs_workflows: false };
     hub.apply_for_site(recorded(SHOP, 0, Action { kind: ActionKind::Silence(silence), ..referral.clone() }), START);
     hub.apply_for_site(recorded(SHOP, 1, referral), START);
-    assert_eq!(*hub.memory(), before);
+    assert_eq!(contents(hub.memory(), START), before);
 }
 
 #[test]
@@ -75,7 +79,7 @@ fn a_restricted_member_sends_exactly_what_no_full_member_covers() {
         let mut shop = Notifier::new(node(SHOP), one_receiver());
         let members = [(node(SHOP), Member { reachable: true, ..Member::default() })].into();
         shop.apply(Input::Roster(Roster { members, in_step: true, gossip_p99: 0 }), START);
-        shop.apply(Input::Case(of_shop()), START);
+        enter(&mut shop, of_shop());
         let mut sends_within_a_minute = |cover: Cover, from: i64| {
             let mut effects = Vec::new();
             shop.stand_by(cover, after(from));

@@ -352,7 +352,7 @@ fn an_edge_that_returns_after_30_days_pages_no_one_and_revives_no_silence() {
             let machine = node.machine.as_ref().expect("all live");
             assert!(!machine.memory().silences().get(&made).expect("it is known").is_active(now), "seed {seed}");
             let (incident, _) = machine.incident(&old.episode.id, now).expect("it is known");
-            assert!(matches!(incident.state, State::Quiet | State::Historical), "seed {seed}: {:?}", incident.state);
+            assert!(matches!(incident.state, State::Resolved(_)), "seed {seed}: {:?}", incident.state);
         }
         let id = evidence(&mut world);
         world.run_to(29 * DAY + 200);
@@ -405,4 +405,20 @@ fn each_channel_of_a_receiver_is_notified_separately() {
     let mut notified: Vec<&str> = world.deliveries.iter().map(|delivery| delivery.receiver.as_str()).collect();
     notified.sort_unstable();
     assert_eq!(notified, ["ops/slack", "ops/webhook"]);
+}
+
+#[test]
+fn the_end_of_one_incident_of_a_group_is_told_while_the_other_goes_on() {
+    let mut world = World::new(1, Plan::new(3, one_receiver()));
+    let [first, second] = ["db1", "db2"].map(|host| case("disk", host, START, START));
+    [&first, &second].into_iter().for_each(|case| world.see(0, case.clone()));
+    world.run_to(60);
+    for (case, until) in [(&first, 900), (&second, 1_800)] {
+        world.act(1, ActionKind::Incident(case.episode.id, Decision::Resolve));
+        world.run_to(until);
+        let last = &world.deliveries.last().expect("something was sent").notice;
+        assert_eq!(last.status, Status::Resolved);
+        assert!(last.incidents.contains(&case.episode.id));
+    }
+    assert_eq!(world.deliveries.len(), 3);
 }

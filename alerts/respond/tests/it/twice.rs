@@ -1,11 +1,11 @@
 //! Tests of other causes of duplicate notifications: routes, aliases and nodes with missing data.
 
 use vigil_model::{Epoch, LogId, Severity};
-use vigil_respond::{Case, Incidents, State};
+use vigil_respond::{Case, State};
 
 use crate::scenarios::{once, pages_for_one, runs};
-use crate::support::{after, case, node, one_receiver, record, settings};
-use crate::world::Plan;
+use crate::support::{after, case, node, one_receiver, proposed, record, settings};
+use crate::world::{Plan, World};
 
 /// Two routes lead to the pager, with either the same or different matchers.
 #[test]
@@ -50,9 +50,10 @@ fn late_evidence_that_renames_an_incident_does_not_page_again() {
 fn a_fork_that_every_node_reports_is_one_incident() {
     let log = LogId { node: node(9), epoch: Epoch([1; 16]) };
     let report = |place: u8| Case::of_fork(&log, "site-a", after(i64::from(place)), record(place, 4));
-    let mut incidents = Incidents::default();
-    [2, 1, 3, 1].map(report).into_iter().for_each(|case| incidents.report(case));
-    let all = incidents.all(&one_receiver().terms(), after(5));
+    let mut world = World::new(1, Plan::new(1, one_receiver()));
+    world.run_to(4);
+    [2, 1, 3, 1].map(report).into_iter().for_each(|case| world.feed(0, proposed(case)));
+    let all = world.notifier(0).incidents(after(5));
     assert_eq!(all.len(), 1);
     let episode = &all[0].case.episode;
     assert_eq!((episode.from, episode.to, episode.count), (after(1), after(3), 3));

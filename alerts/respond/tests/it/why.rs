@@ -40,7 +40,7 @@ route:
         &expect![[r#"
             It is open and not acknowledged.
             Muted now by time interval (days): rule!="test" to night.
-            ops will next be notified at 2026-12-18T12:00:05.25Z.
+            ops will next be notified at 2026-12-18T12:00:05.75Z.
             night/teams is not notified now: the route is muted during `days`.
             night/slack is not notified now: the route is muted during `days`.
         "#]],
@@ -55,7 +55,7 @@ route:
             It is open and not acknowledged.
             Muted now by inhibition (site-down holds): rule="disk".
             Muted now by time interval (days): rule!="test" to night.
-            ops was notified at 2026-12-18T12:00:05.694Z by site-1, first in the order.
+            ops was notified at 2026-12-18T12:00:05.874Z by site-1, first in the order.
             ops is not notified while the incident "site-down holds" is active.
             night/teams is not notified while the incident "site-down holds" is active.
             night/slack is not notified while the incident "site-down holds" is active.
@@ -67,10 +67,10 @@ route:
         &expect![[r#"
             It is open and not acknowledged.
             Muted now by time interval (days): rule!="test" to night.
-            ops was notified at 2026-12-18T12:01:05.578Z by site-2, first in the order.
+            ops was notified at 2026-12-18T12:01:05.383Z by site-2, first in the order.
             night/teams is not notified now: the route is muted during `days`.
             night/slack is not notified now: the route is muted during `days`.
-            ops will next be notified at 2026-12-18T16:01:05.578Z.
+            ops will next be notified at 2026-12-18T16:01:05.383Z.
         "#]],
     );
     check_why(
@@ -92,7 +92,7 @@ route:
             It is acknowledged by ann until 2026-12-18T13:00:00Z.
             Muted now by inhibition (site-down holds): rule="disk".
             Muted now by time interval (days): rule!="test" to night.
-            ops was notified at 2026-12-18T12:00:05.694Z by site-1, first in the order.
+            ops was notified at 2026-12-18T12:00:05.874Z by site-1, first in the order.
             ops gets no further notifications in this state.
             night/teams gets no further notifications in this state.
             night/slack gets no further notifications in this state.
@@ -104,7 +104,7 @@ route:
         &expect![[r#"
             It is silenced until 2026-12-18T12:10:00Z by a silence of ann.
             Muted now by time interval (days): rule!="test" to night.
-            ops was notified at 2026-12-18T12:01:05.578Z by site-2, first in the order.
+            ops was notified at 2026-12-18T12:01:05.383Z by site-2, first in the order.
             night/teams gets no further notifications in this state.
             night/slack gets no further notifications in this state.
             ops gets no further notifications in this state.
@@ -125,8 +125,8 @@ fn a_receiver_that_does_not_answer_is_explained() {
         &id,
         &expect![[r#"
             It is open and not acknowledged.
-            ops was tried in 3 turns since 2026-12-18T12:00:05.25Z, but has not confirmed delivery. Its last error: 503
-            ops is being notified by site-2; this node would take over at 2026-12-18T12:02:24.95Z.
+            ops was tried in 3 turns since 2026-12-18T12:00:05.552Z, but has not confirmed delivery. Its last error: 503
+            ops is being notified by site-2; this node would take over at 2026-12-18T12:02:24.898Z.
         "#]],
     );
     world.rest_to(5 * 3_600);
@@ -135,7 +135,7 @@ fn a_receiver_that_does_not_answer_is_explained() {
         &id,
         &expect![[r#"
             It is open and not acknowledged.
-            ops was tried in 187 turns since 2026-12-18T12:00:05.25Z, but has not confirmed delivery. Its last error: 503
+            ops was tried in 187 turns since 2026-12-18T12:00:05.552Z, but has not confirmed delivery. Its last error: 503
             ops is no longer retried: delivery kept failing for too long.
         "#]],
     );

@@ -4,10 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{EventId, IncidentId, NodeId, NoticeId, Timestamp};
-use vigil_respond::{Action, ActionKind, Case, Effect, Input, Notice, Notifier, Outcome, Recorded, Settings, Status};
+use vigil_respond::{
+    Action, ActionKind, Case, Effect, Entry, Input, Notice, Notifier, Outcome, Recorded, Settings, Status,
+};
 use vigil_turns::{Member, Roster};
 
-use crate::support::{Random, START, node, recorded};
+use crate::support::{Random, START, next_step, node, notifier, proposed, record, recorded, step};
 
 /// The parameters of a run.
 #[derive(Clone)]
@@ -102,6 +104,7 @@ pub(crate) struct Node {
     /// The state that survives a crash.
     records: BTreeMap<EventId, (Timestamp, Recorded)>,
     cases: BTreeMap<IncidentId, (Timestamp, Case)>,
+    entries: BTreeMap<EventId, (Timestamp, Entry)>,
     written: u64,
     /// When it last heard from each other node.
     last_seen: Vec<Timestamp>,
@@ -115,6 +118,8 @@ enum Event {
     Write(usize, u64, Action),
     Record(usize, usize, Recorded),
     Case(usize, usize, Box<Case>),
+    WriteEntry(usize, u64, Entry),
+    Entry(usize, usize, EventId, Entry),
     Arrive(usize, u64, String, NoticeId, Box<Notice>),
     Answer(usize, u64, NoticeId, Outcome),
     Round,
@@ -128,7 +133,7 @@ const WRITE: i64 = 5;
 
 impl World {
     pub(crate) fn new(seed: u64, plan: Plan) -> World {
-        let machine = |place: usize| Notifier::new(node(place as u8 + 1), plan.settings.clone());
+        let machine = |place: usize| notifier(place as u8 + 1, plan.settings.clone());
         let mut random = Random(seed);
         let mut new = |place| Node {
             skew: (random.share() * 2.0 * plan.skew as f64) as i64 - plan.skew,
@@ -136,6 +141,7 @@ impl World {
             side: 0,
             records: BTreeMap::new(),
             cases: BTreeMap::new(),
+            entries: BTreeMap::new(),
             written: 0,
             last_seen: vec![START; plan.nodes],
             life: 0,
@@ -217,12 +223,16 @@ impl World {
 
     /// Restarts a node from its disk.
     pub(crate) fn start(&mut self, place: usize) {
-        let mut machine = Notifier::new(node(place as u8 + 1), self.plan.settings.clone());
+        let mut machine = notifier(place as u8 + 1, self.plan.settings.clone());
         let mut effects = Vec::new();
         let node = &self.nodes[place];
-        let cases = node.cases.values().map(|(_, case)| Input::Case(case.clone()));
+        let cases = node.cases.values().map(|(_, case)| proposed(case.clone()));
+        let entries = self.entries(place);
         let records = node.records.values().map(|(_, recorded)| Input::Action(recorded.clone()));
-        cases.chain(records).for_each(|input| machine.handle(input, self.clock(place), &mut effects));
+        entries
+            .chain(cases)
+            .chain(records)
+            .for_each(|input| step(&mut machine, input, self.clock(place), &mut effects));
         assert!(effects.is_empty(), "nothing is sent before a node knows the members");
         self.nodes[place].machine = Some(machine);
         self.nodes[place].wakes = None;
@@ -246,6 +256,11 @@ impl World {
     /// Returns the records that a node holds, each with the time of its arrival.
     pub(crate) fn records(&self, place: usize) -> impl Iterator<Item = &(Timestamp, Recorded)> {
         self.nodes[place].records.values()
+    }
+
+    /// Returns the entries that a node holds.
+    pub(crate) fn entries(&self, place: usize) -> impl Iterator<Item = Input> {
+        self.nodes[place].entries.iter().map(|(id, (_, entry))| Input::Entry(*id, entry.clone()))
     }
 
     /// Counts the firing notifications of an incident.
@@ -290,14 +305,19 @@ impl World {
             Event::Write(place, life, action) if life == self.nodes[place].life => self.write(place, action),
             Event::Write(..) => {}
             Event::Record(to, from, recorded) if to == from || self.are_connected(to, from) => {
-                let is_new = !self.nodes[to].records.contains_key(&recorded.record);
-                self.nodes[to].records.entry(recorded.record).or_insert((self.now, recorded.clone()));
-                if is_new {
-                    self.feed(to, Input::Action(recorded));
-                }
+                self.take_records(to, from, recorded)
             }
             Event::Case(to, from, case) if to == from || self.are_connected(to, from) => self.hold(to, *case),
-            Event::Record(..) | Event::Case(..) => {}
+            Event::WriteEntry(place, life, entry) if life == self.nodes[place].life => {
+                self.nodes[place].written += 1;
+                let id = record(place as u8 + 1, self.nodes[place].written);
+                self.spread(place, |to, from| Event::Entry(to, from, id, entry.clone()));
+                self.happen(Event::Entry(place, place, id, entry));
+            }
+            Event::Entry(to, from, id, entry) if to == from || self.are_connected(to, from) => {
+                self.take_entries(to, from, id, entry)
+            }
+            Event::Record(..) | Event::Case(..) | Event::WriteEntry(..) | Event::Entry(..) => {}
             Event::Arrive(place, life, receiver, id, notice) => self.arrive(place, life, receiver, id, *notice),
             Event::Answer(place, life, id, outcome) if life == self.nodes[place].life => {
                 self.run(place, |machine, now, effects| machine.handle_outcome(id, outcome, now, effects));
@@ -307,13 +327,42 @@ impl World {
         }
     }
 
+    /// Gives a node a record after the earlier ones of its author, as replication does.
+    fn take_records(&mut self, to: usize, from: usize, last: Recorded) {
+        let earlier = self.nodes[from].records.range(EventId { seq: 0, ..last.record }..last.record);
+        let mut records: Vec<Recorded> =
+            earlier.map(|(_, (_, recorded))| recorded).filter(|it| !self.has(to, it)).cloned().collect();
+        records.extend(Some(last).filter(|last| !self.has(to, last)));
+        for recorded in &records {
+            self.nodes[to].records.insert(recorded.record, (self.now, recorded.clone()));
+        }
+        self.run(to, |machine, now, _| records.into_iter().for_each(|it| machine.apply(Input::Action(it), now)));
+        self.feed(to, Input::Wake);
+    }
+
+    fn has(&self, place: usize, recorded: &Recorded) -> bool {
+        self.nodes[place].records.contains_key(&recorded.record)
+    }
+
+    /// Gives a node an entry after the earlier ones of its author, as replication does.
+    fn take_entries(&mut self, to: usize, from: usize, last: EventId, entry: Entry) {
+        let earlier = self.nodes[from].entries.range(EventId { seq: 0, ..last }..last);
+        let mut entries: Vec<_> = earlier.map(|(id, (_, entry))| (*id, entry.clone())).collect();
+        entries.push((last, entry));
+        entries.retain(|(id, _)| !self.nodes[to].entries.contains_key(id));
+        for (id, entry) in entries {
+            self.nodes[to].entries.insert(id, (self.now, entry.clone()));
+            self.feed(to, Input::Entry(id, entry));
+        }
+    }
+
     /// Gives evidence to one node, unless it has evidence that is as recent.
     pub(crate) fn hold(&mut self, place: usize, case: Case) {
         let id = case.episode.id;
         let known = self.nodes[place].cases.get(&id).is_some_and(|(_, known)| known.episode.to >= case.episode.to);
         if !known {
             self.nodes[place].cases.insert(id, (self.now, case.clone()));
-            self.feed(place, Input::Case(case));
+            self.feed(place, proposed(case));
         }
     }
 
@@ -356,8 +405,8 @@ impl World {
         self.push(delay, Event::Answer(place, life, id, outcome));
     }
 
-    fn feed(&mut self, place: usize, input: Input) {
-        self.run(place, |machine, now, effects| machine.handle(input, now, effects));
+    pub(crate) fn feed(&mut self, place: usize, input: Input) {
+        self.run(place, |machine, now, effects| step(machine, input, now, effects));
     }
 
     /// Calls the notifier of a node, and schedules its effects.
@@ -367,7 +416,7 @@ impl World {
         let Some(machine) = &mut node.machine else { return };
         let mut effects = Vec::new();
         call(machine, now, &mut effects);
-        let wakes = machine.wake_at();
+        let wakes = next_step(machine);
         let life = node.life;
         if let Some(at) = wakes.filter(|at| node.wakes.is_none_or(|planned| *at < planned)) {
             node.wakes = Some(at);
@@ -377,6 +426,7 @@ impl World {
             self.note_alarm(place, &effect);
             match effect {
                 Effect::Append(action) => self.push(WRITE, Event::Write(place, life, action)),
+                Effect::Record(entry) => self.push(WRITE, Event::WriteEntry(place, life, entry)),
                 Effect::Send { receiver, id, notice, .. } => {
                     let delay = 50 + self.random.below(200) as i64;
                     self.push(delay, Event::Arrive(place, life, receiver, id, notice));
@@ -422,6 +472,11 @@ impl World {
         };
         let cases = theirs.cases.iter().filter(|(id, (at, case))| *at <= old && lacks(id, case));
         let cases: Vec<Case> = cases.map(|(_, (_, case))| case.clone()).collect();
+        let entries = theirs.entries.iter().filter(|(id, (at, _))| *at <= old && !ours.entries.contains_key(id));
+        for (id, entry) in Vec::from_iter(entries.map(|(id, (_, entry))| (*id, entry.clone()))) {
+            let delay = self.delay();
+            self.push(delay, Event::Entry(to, from, id, entry));
+        }
         for recorded in records {
             let delay = self.delay();
             self.push(delay, Event::Record(to, from, recorded));

@@ -21,6 +21,7 @@ use crate::http::params::Params;
 use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
 use crate::routes::documents::mentions::{self, Mention};
+use crate::routes::paging;
 use crate::schemas::common::user_parameter;
 use crate::schemas::json_text;
 
@@ -206,10 +207,16 @@ pub(super) async fn edit(app: &App, act: AuditedAction, user: &str, edits: impl 
     let person = accounts.find(user)?;
     let gives_rights =
         edits(person.id).iter().any(|edit| matches!(edit, Edit::Role(_, Some(_)) | Edit::Member(_, _, true)));
-    let done = accounts.edit(|directory| Ok(directory.duplicates(&person).into_iter().flat_map(edits).collect())).await;
+    let editing = accounts.edit(|directory| Ok(directory.duplicates(&person).into_iter().flat_map(edits).collect()));
+    let (done, mut warnings) = paging::with_warnings(app, editing).await;
     act.about(person.id).end(app, done).await?;
-    let warning = if gives_rights { chosen_name_warning(&person, user) } else { None };
-    Ok(reply::json(StatusCode::OK, &UserStatus { warning, ..accounts.status(person.id) }))
+    warnings.extend(chosen_name_warning(&person, user).filter(|_| gives_rights));
+    Ok(warned(accounts.status(person.id), &warnings))
+}
+
+fn warned(user: UserStatus, warnings: &[String]) -> Response {
+    let warning = (!warnings.is_empty()).then(|| warnings.join("; "));
+    reply::json(StatusCode::OK, &UserStatus { warning, ..user })
 }
 
 /// Returns a warning if a user was found by a name or an address that they may have chosen themselves.
@@ -242,8 +249,9 @@ async fn profile(State(app): State<Arc<App>>, Path(user): Path<String>, request:
         email: wanted.email.unwrap_or(old.email),
         external: None,
     };
-    act.about(person.id).end(&app, accounts.set_profile(person.id, &profile).await).await?;
-    Ok(reply::json(StatusCode::OK, &accounts.status(person.id)))
+    let (done, warnings) = paging::with_warnings(&app, accounts.set_profile(person.id, &profile)).await;
+    act.about(person.id).end(&app, done).await?;
+    Ok(warned(accounts.status(person.id), &warnings))
 }
 
 /// Response of `DELETE /v1/users/{user}`.

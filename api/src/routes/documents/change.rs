@@ -8,8 +8,8 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use vigil_backend::limits::RULES_REQUEST_BYTES_MAX;
 use vigil_backend::{
-    Access, Collection, Credentials, DocumentBackend, DocumentEdit, DocumentImportRequest, DocumentSaveRequest,
-    DocumentSwitch, DocumentVersionRequest, DocumentsSaved, FailureKind, run_blocking,
+    Access, Collection, Credentials, DocumentBackend, DocumentDetails, DocumentEdit, DocumentImportRequest,
+    DocumentSaveRequest, DocumentSwitch, DocumentVersionRequest, DocumentsSaved, FailureKind, run_blocking,
 };
 use vigil_documents::kinds::{rules, schedules};
 use vigil_documents::{Entry, Problem, Storage};
@@ -23,6 +23,7 @@ use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
 use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
+use crate::routes::paging;
 use crate::schemas::json_text;
 
 pub(super) fn routes(api: &mut Routes) {
@@ -173,7 +174,11 @@ impl Change {
         {
             return self.record(&id, false, Err(failure)).await;
         }
-        let switched = self.service.switch(self.collection, id.clone(), switch).await;
+        let switching = async { self.service.switch(self.collection, id.clone(), switch).await };
+        let (switched, mut warnings) = paging::with_warnings(&self.app, switching).await;
+        // They name documents and people.
+        warnings.retain(|_| !self.caller.is_scoped());
+        let switched = switched.map(|details| DocumentDetails { warnings, ..details });
         Ok(reply::json(StatusCode::OK, &self.record(&id, false, switched.map_err(Failure::Cluster)).await?))
     }
 

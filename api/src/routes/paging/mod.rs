@@ -9,7 +9,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::{PageReport, PagingBackend, RoutingStatus};
+use vigil_backend::{PageReport, PagingBackend, RoutingProblem, RoutingStatus};
 
 pub(crate) use self::contacts::ContactLimits;
 use crate::app::App;
@@ -59,6 +59,16 @@ pub(super) fn routes(api: &mut Routes) {
 
 fn paging(app: &App) -> Result<Arc<dyn PagingBackend>, Failure> {
     app.backend.paging().ok_or_else(|| Failure::Cluster(alerts::not_running()))
+}
+
+/// Makes a change, and returns a warning for each way in which it keeps notifications from arriving.
+pub(crate) async fn with_warnings<T>(app: &App, change: impl Future<Output = T>) -> (T, Vec<String>) {
+    let problems =
+        async || -> Option<Vec<RoutingProblem>> { Some(app.backend.paging()?.routing().await.ok()?.problems) };
+    let Some(before) = problems().await else { return (change.await, Vec::new()) };
+    let outcome = change.await;
+    let new = problems().await.into_iter().flatten().filter(|problem| !before.contains(problem));
+    (outcome, new.map(|problem| format!("notifications may not arrive: {problem}")).collect())
 }
 
 /// `GET /v1/oncall/routing`

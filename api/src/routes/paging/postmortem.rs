@@ -50,6 +50,8 @@ fn markdown(story: &IncidentStory) -> String {
         description: &incident.description,
         severity: incident.severity.as_str(),
         state: incident.state.as_str(),
+        reason: incident.reason.as_ref().map_or("", |reason| reason.as_str()),
+        hosts: &incident.hosts,
         labels: &incident.labels,
         events: incident.events,
         from: &incident.from,
@@ -69,7 +71,7 @@ fn step(entry: &TimelineEntryStatus) -> Option<Step<'_>> {
         TimelineEvent::Telling => Happening::NotificationFailed { error: &notification?.failed.as_ref()?.error },
         TimelineEvent::Told => Happening::Notified { status: &notification?.status },
         TimelineEvent::Acknowledged => Happening::Acknowledged,
-        TimelineEvent::Resolved => Happening::Resolved,
+        TimelineEvent::Resolved | TimelineEvent::Ended => Happening::Resolved,
         other => Happening::Other(other.as_str()),
     };
     Some(Step { at: &entry.at, by: &entry.by, what, about: &entry.about, note: &entry.note })

@@ -1,7 +1,7 @@
 //! Finds Vigil's own records that quote the subject of an erasure as text, where a test of a field misses it.
 //!
-//! An erasure cannot be undone, so it takes only what is certain: rows of workflows that its filter matches, and texts
-//! with the person's whole e-mail address. A word such as `mark` may mean anything, and is left to [`super::remains`].
+//! An erasure cannot be undone, so it takes only what is certain: rows of workflows and labels of incidents that its
+//! filter matches, and texts with the person's whole e-mail address. A word such as `mark` may mean anything, and is left to [`super::remains`].
 
 use std::collections::BTreeSet;
 
@@ -10,6 +10,7 @@ use vigil_backend::limits::ERASURE_EVENTS_MAX;
 use vigil_index::{OwnedValue, Row};
 use vigil_model::{Class, EventId, RecordBuilder, Records, Timestamp, Value};
 use vigil_query::{FieldTest, Filter, Matcher, PermittedQuery, Query};
+use vigil_respond::{EXCERPT_ACTION, Excerpt};
 
 use super::search::{Finder, Search};
 use crate::app::App;
@@ -26,7 +27,8 @@ struct Quoting {
 }
 
 const RUN_DETAIL: &str = "workflow.detail";
-const QUOTING: [Quoting; 4] = [
+const QUOTING: [Quoting; 5] = [
+    Quoting { class: Class::Findings, kind: ("event.action", EXCERPT_ACTION), texts: &[] },
     Quoting { class: Class::Audit, kind: ("event.action", "workflow.run.detail"), texts: &[RUN_DETAIL] },
     Quoting { class: Class::Audit, kind: ("event.action", "action.plan"), texts: &["action.data"] },
     Quoting {
@@ -126,7 +128,9 @@ impl Subject<'_> {
     fn judge(&self, row: &Row, quoting: &Quoting, matcher: &Matcher) -> Option<Candidate> {
         let Some(OwnedValue::Id(id)) = row.get("_id") else { return None };
         let text = |name: &str| row.get(name).map(OwnedValue::to_flat_text);
-        let mut texts = quoting.texts.iter().filter_map(|name| text(name));
+        let labels = if quoting.kind.1 == EXCERPT_ACTION { labels_of(row) } else { serde_json::Map::new() };
+        let values = labels.values().filter_map(Json::as_str).map(str::to_owned);
+        let mut texts = quoting.texts.iter().filter_map(|name| text(name)).chain(values);
         let has_address = texts.any(|text| has_any_address(&text, &self.addresses));
         let counted = row.columns().filter(|(name, _)| matches!(*name, "_id" | "_time"));
         Some(Candidate {
@@ -135,6 +139,7 @@ impl Subject<'_> {
             run: text("workflow.run"),
             silence: text("action.silence"),
             is_certain: has_address
+                || (self.fits_rows && matches_row(&labels, matcher))
                 || text(RUN_DETAIL).is_some_and(|detail| self.fits_rows && has_matching_row(&detail, matcher)),
         })
     }
@@ -160,6 +165,14 @@ fn has_any_address(text: &str, addresses: &[String]) -> bool {
     let text = text.replace("\\n", " ").replace("\\t", " ").to_lowercase();
     let words = text.split(|letter: char| !letter.is_alphanumeric() && !"@.-_+%'".contains(letter));
     words.map(|word| word.trim_matches(['.', '\''])).any(|word| addresses.iter().any(|address| address == word))
+}
+
+/// Returns the values that an incident has taken from an event, under the names that they had there.
+fn labels_of(excerpt: &Row) -> serde_json::Map<String, Json> {
+    let label = |(column, value): (&str, &OwnedValue)| {
+        Some((Excerpt::field_in(column)?.to_owned(), value.to_flat_text().into()))
+    };
+    excerpt.columns().filter_map(label).collect()
 }
 
 /// Whether the filter matches a row that a query step has attached.

@@ -10,7 +10,7 @@ mod tests;
 mod watch;
 
 use clap::{Args, Subcommand};
-use vigil_backend::{AlertPhase, DecisionKind, IncidentState, IncidentStatus, SeverityName};
+use vigil_backend::{AlertPhase, DecisionKind, EndReason, IncidentState, IncidentStatus, SeverityName};
 use vigil_client::{Exit, Failure};
 use vigil_respond::OWN_LABELS;
 
@@ -118,7 +118,8 @@ fn state_paint(state: &IncidentState) -> Paint {
 /// Formats the labels that distinguish an incident from others of its rule: `host=web1`.
 fn about(incident: &IncidentStatus) -> String {
     let labels = incident.labels.iter().filter(|(name, _)| !OWN_LABELS.contains(&name.as_str()));
-    labels.map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" ")
+    let hosts = (!incident.hosts.is_empty()).then(|| format!("hosts={}", incident.hosts.join(",")));
+    labels.map(|(name, value)| format!("{name}={value}")).chain(hosts).collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the id prefix shown in lists. Silences created at the same moment may share it.
@@ -137,8 +138,12 @@ pub(super) fn me() -> Option<String> {
     ["USER", "LOGNAME", "USERNAME"].into_iter().find_map(named)
 }
 
-/// Returns what follows the state of an incident whose alert does not simply fire.
+/// Returns what follows the state of an incident whose alert does not simply fire, or that has ended without recovering.
 fn phase_note(incident: &IncidentStatus) -> String {
+    if let Some(reason) = incident.reason.as_ref().filter(|it| !matches!(it, EndReason::Recovered | EndReason::ByHand))
+    {
+        return format!(", {}", reason.as_str().replace('_', " "));
+    }
     let notable = incident.phase.as_ref().filter(|phase| !matches!(phase, AlertPhase::Firing | AlertPhase::Resolved));
     notable.map(|phase| format!(", {phase}")).unwrap_or_default()
 }

@@ -34,6 +34,7 @@ pub(super) fn check(status: &Status) -> Vec<Finding> {
     sound.retain(|sound| findings.iter().all(|problem| problem.check != sound.check));
     findings.append(&mut sound);
     findings.extend(status.scraping.as_ref().map(scraping_finding));
+    findings.extend(status.advice.iter().map(|advice| Finding::ok("advice", advice)));
     findings
 }
 

@@ -131,10 +131,11 @@ impl Collection<'_> {
     }
 
     fn report_state(&self, response: &[u8]) -> Result<Exit, Failure> {
-        report(self.context, response, |DocumentDetails { status, .. }| {
+        report(self.context, response, |DocumentDetails { status, warnings, .. }| {
             let active = status.active_version.map(|version| format!("; version {} is in force", short(&version)));
             let note = format!("`{}` is {}{}", status.id, status.state, active.unwrap_or_default());
             self.context.style.note(&note);
+            warnings.iter().for_each(|warning| self.context.style.note(&format!("warning: {}", one_line(warning))));
             Ok(())
         })
     }

@@ -10,8 +10,7 @@ use crate::output::{one_line, print_json};
 pub(super) fn run(context: &Context) -> Result<Exit, Failure> {
     let response = context.client()?.fetch("/v1/oncall/routing", &[])?;
     let status: RoutingStatus = read_json(&response)?;
-    let mut lines: Vec<String> =
-        status.problems.iter().map(|it| format!("{} `{}`: {}", it.kind, it.id, it.message)).collect();
+    let mut lines: Vec<String> = status.problems.iter().map(ToString::to_string).collect();
     if !status.complete {
         lines.push("this node cannot read some documents or contacts; a new member can once it is in sync".to_owned());
     }

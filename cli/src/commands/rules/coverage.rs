@@ -17,8 +17,8 @@ use vigil_metrics::rules::Group;
 use vigil_model::Record;
 use vigil_model::units::count_text;
 use vigil_query::{FieldTest, Fields, Filter};
-use vigil_runtime::forwarded::{self, whole_source};
 use vigil_runtime::{ReadRules, read_rules};
+use vigil_watch::forwarded::{self, whole_source};
 
 use super::{load, stored_events};
 use crate::Context;

@@ -14,7 +14,7 @@ use vigil_ingest::{Batch, Decoder};
 use vigil_model::units::count_text;
 use vigil_model::{Class, Record, Records, Timestamp, Value};
 use vigil_runtime::backtest;
-use vigil_runtime::forwarded::RuleEvaluator;
+use vigil_watch::forwarded::RuleEvaluator;
 
 use super::coverage::FileCoverage;
 use super::{incidents, load, test_files};

@@ -89,6 +89,7 @@ fn limited_policy(relies_on_copies: bool) -> StoragePolicy {
         site: "berlin".to_owned(),
         offered: ClassSet::ALL,
         may_quarantine: true,
+        defaults: 1,
     }
 }
 

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use vigil_lifecycle::{Condition, Lifecycle};
+use vigil_lifecycle::{Condition, Footing, Gap, Lifecycle};
 use vigil_model::{GroupKey, Timestamp};
 use vigil_promql::{LabelSet, METRIC_NAME, Series, Value};
+use vigil_respond::EndReason;
 use vigil_respond::alerts::{ALERT_NAME, AlertChange, AlertDetails, AlertKey, MISSING_DATA, Observation, Standing};
 
 use super::template::{Template, Variables};
@@ -38,10 +39,7 @@ pub struct Evaluation<'a> {
 pub struct AtHand {
     /// The results that the absence itself cannot have caused.
     pub trusted: BTreeSet<LabelSet>,
-    /// When the absence began.
-    pub since: i64,
-    /// Whether samples from before then still have a part in the results.
-    pub is_fading: bool,
+    pub gap: Gap,
 }
 
 /// A pending or firing alert.
@@ -53,9 +51,7 @@ pub struct ActiveAlert {
     /// NaN until this node has seen it in a result.
     pub value: f64,
     pub lifecycle: Lifecycle,
-    /// The [`AtHand::since`] of an absence during which it has held without the missing series. That absence cannot be
-    /// why it ends.
-    independent_of: Option<i64>,
+    footing: Footing,
     /// Whether it has been among the results on this node, and whether it has been missing from them.
     was_seen: bool,
     was_absent: bool,
@@ -76,6 +72,7 @@ impl AlertTracker {
         evaluation: &Evaluation<'_>,
     ) -> Result<Vec<(GroupKey, AlertChange)>, ResultError> {
         let mut present = alerts_of(rule, alerting, evaluation)?;
+        continue_renamed(&mut present, rule, evaluation.reported);
         self.follow_cluster(evaluation.reported);
         for (hash, alert) in &present {
             let holding_since = evaluation.restored.get(&alert.labels).copied().map(Timestamp::from_millis);
@@ -85,6 +82,8 @@ impl AlertTracker {
         let mut changes = Vec::new();
         for (hash, alert) in &mut self.active {
             let standing = evaluation.reported.get(hash);
+            let reported = standing.and_then(|standing| standing.details.as_deref());
+            let is_edited = reported.is_some_and(|details| !rule.has_raised(details));
             let observation = Observation {
                 condition: match present.remove(hash) {
                     Some(current) => alert.note_presence(current, evaluation),
@@ -96,7 +95,7 @@ impl AlertTracker {
                 // All nodes evaluate the same instants.
                 settling: Duration::ZERO,
                 // A node that does not replicate the events of others needs one of its own to notify.
-                has_new_details: standing.is_some_and(|standing| standing.details.is_none()),
+                has_new_details: is_edited || (standing.is_some() && reported.is_none()),
             };
             let details = || AlertDetails {
                 labels: alert.labels.clone(),
@@ -104,7 +103,9 @@ impl AlertTracker {
                 expr: rule.expr.text().to_owned(),
                 generator_url: String::new(),
             };
-            changes.extend(observation.apply(&mut alert.lifecycle, details).map(|change| (*hash, change)));
+            let reason = if is_edited { EndReason::RuleChanged } else { EndReason::Recovered };
+            changes
+                .extend(observation.apply(&mut alert.lifecycle, details).map(|change| (*hash, change.because(reason))));
         }
         self.active.retain(|_, alert| alert.lifecycle.active_since().is_some());
         Ok(changes)
@@ -158,7 +159,7 @@ impl ActiveAlert {
             annotations: LabelSet::new(),
             value: f64::NAN,
             lifecycle: Lifecycle::default(),
-            independent_of: None,
+            footing: Footing::Unknown,
             was_seen: false,
             was_absent: false,
         }
@@ -178,24 +179,28 @@ impl ActiveAlert {
     }
 
     fn note_presence(&mut self, current: ActiveAlert, now: &Evaluation<'_>) -> Condition {
-        let since = self.lifecycle.active_since().map_or(now.instant, Timestamp::millis);
-        let absence = now.at_hand.filter(|absence| !absence.is_fading || since >= absence.since);
-        *self = ActiveAlert { lifecycle: self.lifecycle, independent_of: absence.map(|it| it.since), ..current };
+        let footing = Footing::of_holding(&self.lifecycle, Timestamp::from_millis(now.instant), now.gap());
+        *self = ActiveAlert { lifecycle: self.lifecycle, footing, ..current };
         Condition::Holds
     }
 
     fn note_absence(&mut self, now: &Evaluation<'_>) -> Condition {
         let is_in_doubt = if self.labels.is_empty() { !now.doubts.is_empty() } else { now.doubts.cover(&self.labels) };
-        // A pending alert must not collect its time while nothing at hand shows it.
-        let is_decided = now.at_hand.is_some_and(|it| self.independent_of == Some(it.since) || !self.is_firing());
         // When a partition heals during an evaluation, the report of an alert can overtake its samples.
         let may_be_elsewhere = !self.was_seen && (now.may_lack_series || !self.was_absent);
         self.was_absent = true;
-        if may_be_elsewhere || is_in_doubt && !is_decided { Condition::Unknown } else { Condition::Clear }
+        if may_be_elsewhere {
+            return Condition::Unknown;
+        }
+        if is_in_doubt { self.footing.condition(&self.lifecycle, now.gap()) } else { Condition::Clear }
     }
 }
 
 impl Evaluation<'_> {
+    fn gap(&self) -> Option<Gap> {
+        self.at_hand.map(|at_hand| at_hand.gap)
+    }
+
     fn trusts(&self, result: &LabelSet) -> bool {
         !self.doubts.cover(result) || self.at_hand.is_some_and(|at_hand| at_hand.trusted.contains(result))
     }
@@ -207,6 +212,35 @@ impl Evaluation<'_> {
             false => self.missing_members?.to_owned(),
         };
         Some((MISSING_DATA.to_owned(), reasons))
+    }
+}
+
+/// Gives each alert that fires under an earlier name of its rule the hash that it has there.
+fn continue_renamed(
+    present: &mut BTreeMap<GroupKey, ActiveAlert>,
+    rule: &Rule,
+    reported: &BTreeMap<GroupKey, Standing>,
+) {
+    let is_open = |standing: &Standing| standing.occurrence.is_open();
+    for (hash, standing) in reported.iter().filter(|(_, standing)| is_open(standing)) {
+        let Some(details) = standing.details.as_deref().filter(|_| !present.contains_key(hash)) else { continue };
+        let mut labels = details.labels.clone();
+        labels.insert(ALERT_NAME.to_owned(), rule.name.clone());
+        let renamed = AlertKey::hash_of(&labels);
+        if !reported.get(&renamed).is_some_and(is_open)
+            && let Some(alert) = present.remove(&renamed)
+        {
+            present.insert(*hash, alert);
+        }
+    }
+}
+
+impl Rule {
+    /// Whether it still has the name and the expression under which an alert was last reported.
+    fn has_raised(&self, details: &AlertDetails) -> bool {
+        // An event that was too large has neither in full.
+        let is_shortened = details.expr.is_empty();
+        is_shortened || (details.expr == self.expr.text() && details.labels.get(ALERT_NAME) == Some(&self.name))
     }
 }
 

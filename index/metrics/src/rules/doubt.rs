@@ -122,7 +122,7 @@ pub(super) fn admits_metric(matchers: &[LabelMatcher], metric: &str) -> bool {
 ///
 /// `member` holds only the samples that came through that member, and `all` those of every node. The member was cut off
 /// at `cut_off.start`, and its samples count up to `cut_off.end`.
-pub fn abandoned_series(
+pub(super) fn abandoned_series(
     member: &dyn Storage,
     all: &dyn Storage,
     dependency: &Dependency<'_>,

@@ -4,11 +4,13 @@
 //! fire is the shared state of [`vigil_respond::alerts`]. A node adds to it only what it lacks, and nothing that the
 //! absence of a member's series may have caused ([`Doubts`], [`AtHand`]).
 
+mod absences;
 mod alerting;
 mod anomaly;
 mod doubt;
 mod output;
 mod read;
+mod sweep;
 mod template;
 pub mod test_case;
 #[cfg(test)]
@@ -22,11 +24,13 @@ use vigil_model::{GroupKey, nearest};
 use vigil_promql::{LabelNames, LabelSet, METRIC_NAME, Query, QueryResult, Series, Value};
 use vigil_respond::alerts::ALERT_NAME;
 
+pub use self::absences::{Absences, AbsentMember, SamplesAtHand};
 pub use self::alerting::{ActiveAlert, AlertTracker, AtHand, Evaluation};
 pub use self::anomaly::AnomalyQueries;
-pub use self::doubt::{Doubt, Doubts, abandoned_series};
+pub use self::doubt::{Doubt, Doubts};
 pub use self::output::{Output, add_series};
 pub use self::read::{ReadFile, read_file};
+pub use self::sweep::{FormerIdentities, Standings, Sweeper, Swept};
 use self::template::Template;
 pub use self::unstored::{Overlay, UnstoredSeries};
 
@@ -116,6 +120,14 @@ fn series_of(result: QueryResult, time: i64) -> Vec<Series<Value>> {
 }
 
 impl Rule {
+    /// Returns its identity under a name. `twins` is the number of earlier rules with that name and its labels.
+    fn identity_as(&self, group: &Group, name: &str, twins: usize) -> GroupKey {
+        let position = twins.to_string();
+        let kind = if self.alerting.is_some() { "alert" } else { "record" };
+        let labels = self.labels.iter().flat_map(|(name, value)| [name.as_str(), value.as_str()]);
+        GroupKey::of([group.file.as_str(), &group.name, kind, name, &position].into_iter().chain(labels))
+    }
+
     /// Returns the metrics that it writes.
     pub fn outputs(&self) -> Vec<&str> {
         if self.alerting.is_some() { vec![ALERTS, ALERTS_FOR_STATE] } else { vec![&self.name] }

@@ -169,17 +169,9 @@ fn read_rule(node: &Node, group: &Group, group_labels: &Pairs<'_>, read: &mut Re
     });
     let mut rule =
         Rule { identity: GroupKey::default(), name: name?.to_owned(), expr: expr?, labels: texts(&labels), alerting };
-    rule.identity = identity(group, &rule);
-    Some(rule)
-}
-
-/// `group` has the rules before this one.
-fn identity(group: &Group, rule: &Rule) -> GroupKey {
     let twins = group.rules.iter().filter(|other| other.name == rule.name && other.labels == rule.labels);
-    let position = twins.count().to_string();
-    let kind = if rule.alerting.is_some() { "alert" } else { "record" };
-    let labels = rule.labels.iter().flat_map(|(name, value)| [name.as_str(), value.as_str()]);
-    GroupKey::of([group.file.as_str(), &group.name, kind, &rule.name, &position].into_iter().chain(labels))
+    rule.identity = rule.identity_as(group, &rule.name, twins.count());
+    Some(rule)
 }
 
 fn read_expr(options: &mut Options<'_, '_>) -> Option<Query> {

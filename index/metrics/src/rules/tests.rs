@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use expect_test::expect;
+use vigil_lifecycle::Gap;
 use vigil_model::{Class, Epoch, EventId, LogId, NodeId, Timestamp};
 use vigil_promql::{Column, Distortion, Run, Selection, Storage, StorageError};
 use vigil_respond::alerts::{AlertBook, AlertChange, AlertDetails, AlertKey, AlertSource};
 
+use super::doubt::abandoned_series;
 use super::template::Variables;
 use super::*;
 use crate::Samples;
@@ -200,7 +202,7 @@ impl Cluster {
         self.events.extend(change.details().cloned());
         let key = AlertKey::new(AlertSource::Rule(self.rule.identity), "f", &self.rule.name, labels);
         self.book.add(&change.report(key, at, &mut std::iter::once(event)).unwrap(), at);
-        self.book.changed_cases(|event| self.events.get(event.seq as usize).cloned());
+        self.book.take_proposals(|event| self.events.get(event.seq as usize).cloned());
         word
     }
 }
@@ -269,8 +271,10 @@ fn an_absence_ends_no_alert_but_one_that_began_without_the_missing_series_can_en
     let mut cluster = Cluster::new("alert: A, expr: 'sum by (job) (x) > 5'");
     let missing = ["__name__=x,job=old", "__name__=x,job=new"];
     assert_eq!(cluster.evaluate(0, 0, &["job=old"], &[]), ["firing"]);
-    cluster.at_hand =
-        Some(AtHand { trusted: ["job=old", "job=new"].map(labels).into(), since: 5_000, is_fading: true });
+    cluster.at_hand = Some(AtHand {
+        trusted: ["job=old", "job=new"].map(labels).into(),
+        gap: Gap { since: Timestamp::from_millis(5_000), is_fading: true },
+    });
     assert_eq!(cluster.evaluate(0, 40, &["job=old", "job=new"], &missing), ["firing"]);
     assert_eq!(cluster.events[1].annotations["missing_data"], "b is missing");
     assert_eq!(cluster.evaluate(0, 50, &[], &missing), ["resolved"]);

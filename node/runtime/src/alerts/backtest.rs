@@ -12,7 +12,7 @@ use vigil_ingest::scrub::fields_of_json;
 use vigil_model::{Record, RecordError, Records, Timestamp};
 use vigil_query::Filter;
 
-use crate::alerts::forwarded::{self, RuleEvaluator};
+use vigil_watch::forwarded::{self, RuleEvaluator};
 
 /// The stored events of the time range that is tested.
 pub trait Events {

@@ -15,8 +15,10 @@ use super::state::AlertState;
 use crate::base::cluster::identity::Identity;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
+use crate::base::defaults;
 use crate::base::shared::Shared;
 use crate::base::writing::admin::Admin;
+use crate::crdt::retention::RetentionTracker;
 use crate::index::reader::LogReader;
 use crate::node::briefing::Briefing;
 
@@ -36,6 +38,7 @@ pub(super) struct AlertContext {
     pub(super) evidence: Arc<Evidence>,
     pub(super) briefing: Arc<Briefing>,
     pub(super) rules: Arc<Rules>,
+    pub(super) retention: Arc<RetentionTracker>,
     /// The queue of the notifying worker.
     pub(super) calls: CallQueue,
     /// Broadcasts incident and silence changes to subscribers.
@@ -45,4 +48,14 @@ pub(super) struct AlertContext {
     pub(super) data_dir: PathBuf,
     /// `rules.memory`
     pub(super) window_bytes: usize,
+}
+
+impl AlertContext {
+    /// The founder's defaults count for all members. It declares them only once it has a second one.
+    pub(super) fn quotes_lines_by_default(&self) -> bool {
+        let control = self.members.snapshot();
+        let is_founder = control.founder().is_none_or(|founder| founder == self.log.node);
+        let edition = if is_founder { defaults::edition_of(&self.data_dir) } else { control.defaults() };
+        edition >= defaults::QUOTES_LINES
+    }
 }

@@ -11,7 +11,8 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use vigil_backend::{Absence, Obstacle};
 use vigil_crdt::control::Erasures;
-use vigil_model::EventId;
+use vigil_model::{Backoff, EventId};
+use vigil_watch::Answer;
 
 use super::notifying::CallQueue;
 use crate::base::cluster::members::Members;
@@ -21,25 +22,11 @@ use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Plan, Signal, Worker};
 use crate::crdt::signed_bodies::ColdReads;
 use crate::index::reader::{LogReader, Lookup};
-use crate::index::search::source::FoundEvent;
 
 /// Events that one round fetches.
 const EVENTS_AT_ONCE: usize = 128;
-/// The pause before unreachable events are tried again. It doubles while none is found and none is added.
-const RETRY_PAUSE_MIN: Duration = Duration::from_millis(500);
-const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
-
-/// What is known of an event for now.
-#[derive(Clone)]
-pub(super) enum Answer {
-    Found(FoundEvent),
-    /// The first attempt to fetch it has not ended.
-    Fetching,
-    /// An attempt has failed, and will be repeated.
-    Unreachable,
-    /// It has expired, was erased or is lost.
-    Gone,
-}
+/// The pause before unreachable events are tried again. It grows while none is found and none is added.
+const RETRIES: Backoff = Backoff::doubling(Duration::from_millis(500), Duration::from_secs(30));
 
 /// The events that incidents need, and that are not on this node.
 pub(super) struct Evidence {
@@ -57,7 +44,8 @@ struct State {
     /// The ids of each queue, by their turns.
     queues: [BTreeMap<u64, EventId>; Queue::COUNT],
     last_turn: u64,
-    retry_pause: Duration,
+    /// The passes through the retries that have failed in a row.
+    failed_passes: u32,
     /// The retries that have failed since the last pause.
     failed_retries: usize,
     /// Bytes of the found events.
@@ -107,7 +95,7 @@ impl Evidence {
     pub(super) fn lookups(&self) -> impl Fn(&EventId) -> Answer {
         let at_hand = self.reader.at_hand();
         move |id| match at_hand(id) {
-            Some(lookup) => lookup.map_or(Answer::Gone, Answer::Found),
+            Some(lookup) => lookup.map_or(Answer::Gone, |event| Answer::Found(event.into_records())),
             None => self.fetched(id),
         }
     }
@@ -118,9 +106,9 @@ impl Evidence {
         if let Some(entry) = state.entries.get(id) {
             return entry.answer.clone();
         }
-        state.put(*id, Answer::Fetching, Queue::First);
+        state.put(*id, Answer::Elsewhere, Queue::First);
         self.wanted.raise();
-        Answer::Fetching
+        Answer::Elsewhere
     }
 
     /// Returns the events whose answers have changed since the last call.
@@ -186,15 +174,15 @@ impl State {
             return true;
         }
         let (answer, queue) = match lookup {
-            Ok(event) => (Answer::Found(event), Queue::Settled),
+            Ok(event) => (Answer::Found(event.into_records()), Queue::Settled),
             Err(Absence::Unreachable(Obstacle::ColdStorageNotRead)) if tried == Queue::First => {
-                (Answer::Fetching, Queue::Cold)
+                (Answer::Elsewhere, Queue::Cold)
             }
-            Err(absence) if absence.can_pass() => (Answer::Unreachable, Queue::Retry),
+            Err(absence) if absence.can_pass() => (Answer::Elsewhere, Queue::Retry),
             Err(_) => (Answer::Gone, Queue::Settled),
         };
         if queue != Queue::Cold && queue != tried {
-            self.retry_pause = Duration::ZERO;
+            self.failed_passes = 0;
             if self.changed.len() < EVIDENCE_EVENTS_MAX {
                 self.changed.insert(id);
             }
@@ -206,8 +194,8 @@ impl State {
 
 fn bytes_of(answer: &Answer) -> usize {
     match answer {
-        Answer::Found(event) => event.record().map_or(0, |record| record.bytes().len()),
-        Answer::Fetching | Answer::Unreachable | Answer::Gone => 0,
+        Answer::Found(event) => event.bytes().len(),
+        Answer::Elsewhere | Answer::Gone => 0,
     }
 }
 
@@ -250,8 +238,9 @@ impl Worker for Fetcher {
                 return Ok(Next::Now);
             }
             state.failed_retries = 0;
-            state.retry_pause = (state.retry_pause * 2).clamp(RETRY_PAUSE_MIN, RETRY_PAUSE_MAX);
-            return Ok(Next::OnChangeOrAfter(state.retry_pause));
+            let pause = RETRIES.pause(state.failed_passes);
+            state.failed_passes = state.failed_passes.saturating_add(1);
+            return Ok(Next::OnChangeOrAfter(pause));
         }
         notifier.wake();
         if queue == Queue::First && settled < ids.len() {

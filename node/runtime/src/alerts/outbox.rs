@@ -1,6 +1,7 @@
 //! Writes the records of detection and response to this node's log, in order, retrying until they are accepted.
 
 use std::collections::VecDeque;
+use std::fmt::Display;
 use std::time::Duration;
 
 use crossbeam_channel::{Sender, TrySendError};
@@ -43,33 +44,6 @@ impl Outbox {
     /// Returns whether everything has been written.
     pub(super) fn is_empty(&self) -> bool {
         self.waiting.is_empty() && self.flight.is_none()
-    }
-
-    /// Adds a record with the given timestamp.
-    pub(super) fn push(&mut self, time: Timestamp, write: impl FnOnce(&mut RecordBuilder)) {
-        let mut fields = std::mem::take(&mut self.fields);
-        fields.clear();
-        write(&mut fields);
-        self.add(|records| {
-            if let Err(error) = records.push(&mut fields, time, false) {
-                tracing::error!(%error, "a malformed finding was dropped");
-            }
-        });
-        self.fields = fields;
-    }
-
-    /// Adds what `write` appends, which must be at most one record so that it fits into a body.
-    pub(super) fn add(&mut self, write: impl FnOnce(&mut Records)) {
-        let mut fresh = Records::new();
-        write(&mut fresh);
-        let fits = |records: &&mut Records| {
-            records.len() + fresh.len() <= SUBMISSION_RECORDS_MAX
-                && records.bytes().len() + fresh.bytes().len() <= BODY_BYTES_MAX
-        };
-        match self.waiting.back_mut().filter(fits) {
-            Some(records) => records.append(&fresh),
-            None => self.waiting.push_back(fresh),
-        }
     }
 
     /// Polls the result of the last submission and submits the next.
@@ -122,9 +96,35 @@ impl Outbox {
     }
 }
 
+impl vigil_watch::Outbox for Outbox {
+    fn push(&mut self, time: Timestamp, write: impl FnOnce(&mut RecordBuilder)) {
+        let mut fields = std::mem::take(&mut self.fields);
+        fields.clear();
+        write(&mut fields);
+        self.add(|records| records.push(&mut fields, time, false));
+        self.fields = fields;
+    }
+
+    fn add<E: Display>(&mut self, write: impl FnOnce(&mut Records) -> Result<(), E>) {
+        let mut fresh = Records::new();
+        if let Err(error) = write(&mut fresh) {
+            return tracing::error!(%error, "a malformed finding was dropped");
+        }
+        let fits = |records: &&mut Records| {
+            records.len() + fresh.len() <= SUBMISSION_RECORDS_MAX
+                && records.bytes().len() + fresh.bytes().len() <= BODY_BYTES_MAX
+        };
+        match self.waiting.back_mut().filter(fits) {
+            Some(records) => records.append(&fresh),
+            None => self.waiting.push_back(fresh),
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use vigil_model::Value;
+    use vigil_watch::Outbox as _;
 
     use super::*;
 

@@ -3,6 +3,7 @@
 use parking_lot::Mutex;
 use vigil_backend::Metrics;
 use vigil_respond::limits::INCIDENTS_MAX;
+use vigil_watch::Load;
 
 /// The latest report on detection and incidents.
 #[derive(Default)]
@@ -11,14 +12,9 @@ pub(crate) struct OverflowTracker(Mutex<Overflow>);
 /// Memory use, and overflow since the rules last changed.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Overflow {
-    pub(crate) held: Held,
-    /// Number of window rules that have used up their share of memory.
-    pub(crate) full: usize,
-    /// Those of them that may miss current events.
-    pub(crate) rules: Vec<String>,
-    /// Number of findings dropped before any correlation saw them.
-    pub(crate) findings: u64,
-    /// There are so many recent incidents that each new one displaces one that may still be open.
+    pub(crate) load: Load,
+    pub(crate) incidents: usize,
+    /// There are so many ongoing incidents that each new one displaces another.
     pub(crate) displaces_incidents: bool,
     /// The name of the member whose actions on incidents are too many to keep.
     pub(crate) flooding_member: Option<String>,
@@ -34,7 +30,8 @@ pub(crate) struct Held {
 
 impl OverflowTracker {
     pub(crate) fn held(&self) -> Held {
-        self.0.lock().held
+        let known = self.0.lock();
+        Held { window_bytes: known.load.window_bytes, findings: known.load.findings, incidents: known.incidents }
     }
 
     pub(crate) fn note(&self, now: Overflow) {
@@ -43,7 +40,8 @@ impl OverflowTracker {
 
     /// Returns the warnings for the node status.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let Overflow { rules, findings, displaces_incidents, flooding_member, .. } = self.0.lock().clone();
+        let Overflow { load, displaces_incidents, flooding_member, .. } = self.0.lock().clone();
+        let Load { impaired_rules: rules, lost_findings: findings, .. } = load;
         let of_rules = (!rules.is_empty()).then(|| {
             let rules = rules.join(", ");
             format!("too many groups to watch them all: {rules}; group by fewer values, or choose a shorter window")
@@ -53,7 +51,7 @@ impl OverflowTracker {
         });
         let of_incidents = displaces_incidents.then(|| {
             format!(
-                "more than {INCIDENTS_MAX} recent incidents: the oldest are dropped, even open ones; narrow the rules"
+                "more than {INCIDENTS_MAX} open incidents: the rule with the most loses its oldest; narrow that rule"
             )
         });
         let of_actions = flooding_member.map(|name| {
@@ -68,8 +66,12 @@ impl OverflowTracker {
     /// Adds the current values to a scrape.
     pub(crate) fn collect_metrics(&self, metrics: &mut Metrics) {
         let known = self.0.lock();
-        metrics.gauge("vigil_rules_crowded", "Window rules with more groups than fit in memory.", known.full);
+        metrics.gauge(
+            "vigil_rules_crowded",
+            "Window rules with more groups than fit in memory.",
+            known.load.crowded_rules,
+        );
         let help = "Findings dropped by correlations on overflow since the rules last changed.";
-        metrics.gauge("vigil_findings_left_out", help, known.findings);
+        metrics.gauge("vigil_findings_left_out", help, known.load.lost_findings);
     }
 }

@@ -40,6 +40,7 @@ pub(crate) struct Alerts {
 
 impl Alerts {
     /// `begins_after` is the local sequence number at which this process started.
+    #[expect(clippy::too_many_arguments, reason = "it names all that alerting takes from other subsystems")]
     pub(crate) fn new(
         foundation: &Foundation,
         alerting: Alerting,
@@ -47,6 +48,7 @@ impl Alerts {
         briefing: Arc<Briefing>,
         reader: Arc<LogReader>,
         rules: Arc<Rules>,
+        retention: Arc<RetentionTracker>,
         begins_after: u64,
     ) -> Alerts {
         let calls = CallQueue::new();
@@ -63,6 +65,7 @@ impl Alerts {
             reader,
             briefing,
             rules,
+            retention,
             calls,
             changes: broadcast::Sender::new(CHANGES_QUEUE),
             begins_after,
@@ -108,6 +111,14 @@ impl Alerts {
         Some(format!("rules with `{feature}`, such as {rule}, miss all events of {names}; upgrade Vigil there"))
     }
 
+    fn quoting_advice(&self) -> Option<String> {
+        let settings = &self.context.state.alerting.routing().settings;
+        let has_earlier_default = settings.quote_lines.is_none() && !self.context.quotes_lines_by_default();
+        let has_log_rules = !self.context.rules.active().borrow().rules.is_empty();
+        let advice = "notifications can quote a scrubbed line of the log; set `alerts.quote_lines` to true, or to false to keep lines out";
+        (has_earlier_default && has_log_rules && settings.notifies()).then(|| advice.to_owned())
+    }
+
     fn set_aside_warning(&self) -> Option<String> {
         let names = self.context.rules.active().borrow().set_aside.clone();
         let first = names.first()?;
@@ -129,15 +140,11 @@ impl Alerts {
     }
 
     /// Returns the service that answers requests about incidents and silences.
-    pub(crate) fn incident_service(
-        &self,
-        maintenance: Arc<dyn Maintenance>,
-        retention: Arc<RetentionTracker>,
-    ) -> IncidentService {
-        let AlertContext { admin, members, rows, state, calls, changes, .. } = &self.context;
+    pub(crate) fn incident_service(&self, maintenance: Arc<dyn Maintenance>) -> IncidentService {
+        let AlertContext { admin, members, rows, state, calls, changes, retention, .. } = &self.context;
         IncidentService {
             maintenance,
-            retention,
+            retention: retention.clone(),
             admin: admin.clone(),
             members: members.clone(),
             rows: rows.clone(),
@@ -195,6 +202,7 @@ impl Subsystem for Alerts {
         status.warnings.extend(self.newer_duration_warning());
         status.warnings.extend(self.context.state.alerting.warnings());
         status.warnings.extend(self.escalation_warning());
+        status.advice.extend(self.quoting_advice());
         status.warnings.extend(self.context.state.assets.warnings(&self.context.state.alerting.routing().settings));
         status.add_problems(self.context.state.courier.problems(&self.context.state.alerting.routing().settings));
         if let Some(security) = &mut status.security {

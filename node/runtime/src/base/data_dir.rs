@@ -32,6 +32,8 @@ pub(crate) const RESCUED_PREFIX: &str = "rescued-";
 
 /// The silences that outlast the findings which a node reads at its start.
 pub(crate) const SILENCES_FILE: &str = "silences";
+/// Lists the channels that were asked to approve actions which still wait.
+pub(crate) const APPROVALS_FILE: &str = "approvals";
 
 /// Whether another process holds the lock of the store in `log`.
 pub(crate) fn is_in_use(log: &Path) -> bool {

@@ -9,6 +9,7 @@ pub(crate) mod cluster;
 #[cfg(test)]
 pub(crate) mod damage_for_tests;
 pub(crate) mod data_dir;
+pub(crate) mod defaults;
 pub(crate) mod dns;
 pub mod encryption;
 pub(crate) mod endpoint;

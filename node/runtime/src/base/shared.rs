@@ -1,12 +1,14 @@
 //! What the engine publishes, and the state that it shares with subsystems. What only one subsystem writes and
 //! reports belongs in that subsystem.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::Notify;
 use vigil_backend::SampleRefusal;
+use vigil_model::EventId;
 
 use crate::base::clock::Instant;
 use crate::base::health::Health;
@@ -54,6 +56,8 @@ pub(crate) struct Shared {
     pub(crate) plugins: vigil_plugins::Plugins,
     /// The last refusal of samples, which may quote their labels.
     pub(crate) last_refusal: Mutex<Option<LastRefusal>>,
+    /// Records that copy an erased event, because their author did not know of the erasure yet.
+    pub(crate) stray_copies: Mutex<BTreeSet<EventId>>,
     /// Whether the node may serve data.
     pub(crate) startup_barrier: Latch,
     /// Whether the node was restored and has not synced with a member since.
@@ -115,6 +119,7 @@ impl Shared {
             health: Health::default(),
             sources: RwLock::new(Arc::new(vigil_ingest::Sources::usual())),
             plugins: Default::default(),
+            stray_copies: Mutex::default(),
             last_refusal: Mutex::default(),
             startup_barrier: Latch::default(),
             restored: Restored::default(),

@@ -1,7 +1,6 @@
 //! Compacts the logs: waives the blocks that no member needs, and prunes what any member has waived (ADR 39).
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,9 +17,9 @@ use crate::base::clock;
 use crate::base::cluster::identity::Identity;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
+use crate::base::defaults::is_from_earlier_release;
 use crate::base::error::RunError;
 use crate::base::headers::held;
-use crate::base::os::files::write_private;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::task::blocking;
@@ -36,19 +35,6 @@ const INTERVAL_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 const STARTUP: Duration = Duration::from_secs(60);
 /// From this many expired blocks on, about 35 MB of headers, the status says what keeps them.
 const NOTABLE_BLOCKS: u64 = 100_000;
-
-/// Whether a data directory was made by a release up to `375b0c6`.
-pub(crate) fn is_from_earlier_release(dir: &Path) -> bool {
-    !dir.join(vigil_settings::DEFAULTS_FILE).is_file()
-}
-
-/// Makes compaction the default for a data directory that has no log yet.
-pub(crate) fn enable_by_default(dir: &Path) -> Result<(), RunError> {
-    write_private(
-        &dir.join(vigil_settings::DEFAULTS_FILE),
-        "With this file, `storage.compaction: auto` means `always`, and `filters.meaning: auto` means `search`.\n",
-    )
-}
 
 /// Whether a store has summaries that an earlier release cannot take.
 fn is_compacted(store: &dyn LogStore) -> bool {

@@ -71,7 +71,7 @@ pub(crate) fn open(settings: &Settings) -> Result<Opened, RunError> {
     identity.home.contacts.extend(crate::crdt::rebuild::contacts_while_recovering(dir));
     let recovered = store.recovered();
     if recovered.heads.is_empty() {
-        crate::crdt::compaction::enable_by_default(dir)?;
+        crate::base::defaults::set_up(dir)?;
     }
     let (control, damaged) = vigil_crdt::control::load_sound(&*store)?;
     for error in &damaged {

@@ -139,8 +139,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let access = AccessService::new(foundation, parts.retention.clone(), briefing.clone());
     let erasable = Arc::new(ErasableStore::new(access.accounts.clone(), foundation.members.clone()));
     let source = routing::Source::new(erasable.clone(), access.accounts.clone(), foundation.members.clone());
-    let alerting =
-        Alerting::new(source, crate::crdt::compaction::is_from_earlier_release(&foundation.settings.data_dir));
+    let alerting = Alerting::new(source, crate::base::defaults::is_from_earlier_release(&foundation.settings.data_dir));
     let assets = Assets::new(access.accounts.clone(), foundation.members.clone());
     let alerts = Alerts::new(
         foundation,
@@ -149,6 +148,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         briefing.clone(),
         queries.reader.clone(),
         rules.clone(),
+        parts.retention.clone(),
         parts.recovered.local_seq,
     );
     let backups =
@@ -171,7 +171,7 @@ pub(crate) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let alert_state = alerts.state();
     let metric_rules = MetricRules::new(foundation, rules.clone(), series.clone(), queries.clone(), alerts.state());
     let status_store = status_pages::Store::new(document_log.clone(), access.accounts.clone());
-    let incident_service = Arc::new(alerts.incident_service(status_store.clone(), parts.retention.clone()));
+    let incident_service = Arc::new(alerts.incident_service(status_store.clone()));
     let actions = Actions::new(foundation, incident_service.clone());
     crate::alerts::briefing::serve(foundation, access.accounts.clone(), incident_service.clone());
     let feeds = Feeds::new(foundation, queries.clone(), incident_service.clone(), parts.cipher.clone())?;

@@ -1,12 +1,14 @@
-//! Feeds the rules, the correlator and the notifier of one member, and performs their effects.
+//! Feeds the detection, the registrar and the notifier of one member, and performs their effects.
 
-use std::collections::BTreeSet;
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_detect::{Correlator, Finding, Scratch, View};
-use vigil_model::{Class, ClusterId, Episode, EventId, NodeId, NoticeId, Record, RecordBuilder, Records, Timestamp};
+use vigil_detect::{Finding, Scratch, View};
+use vigil_model::{Class, ClusterId, EventId, NodeId, NoticeId, Record, Records, Timestamp};
 use vigil_node::SubmissionId;
-use vigil_respond::{Action, Case, Effect, Input, Labelling, Labels, Notice, Notifier, Outcome, Recorded, Status};
+use vigil_respond::{Action, Effect, Entry, Input, Notice, Notifier, Outcome, Recorded, Status};
 use vigil_turns::Roster;
+use vigil_watch::{Answer, DetectionRecord, Episodes, EventReader, Outbox, Replica};
 
 use super::outside::Fate;
 use super::reader::Body;
@@ -16,31 +18,39 @@ use crate::cluster::Cluster;
 use crate::cluster::event::ProcessId;
 use crate::cluster::users::Purpose;
 use crate::mutants::Mutant;
+use crate::paging::Pending;
+
+const WINDOW_BYTES: usize = 1 << 20;
 
 pub(crate) struct Alerting {
     me: NodeId,
-    correlator: Correlator,
+    episodes: Episodes,
+    /// The findings that detection has yet to take.
+    found: Vec<DetectionRecord>,
     pub(crate) notifier: Notifier,
     /// The events whose findings are in the log or on their way there.
     evaluated: BTreeSet<EventId>,
     /// The answers of receivers, which arrive in the next round unless the process dies.
     outcomes: Vec<(NoticeId, Outcome)>,
     /// The records to be written, and those whose submission has no answer yet.
-    outbox: Records,
+    outbox: Pending,
     writing: Option<(SubmissionId, Records)>,
     /// For the checks: the hosts whose silences are on this disk.
     silenced: BTreeSet<String>,
 }
 
 impl Alerting {
-    pub(super) fn new(me: NodeId, cluster: ClusterId) -> Alerting {
+    pub(super) fn new(me: NodeId, cluster: ClusterId, now: Timestamp) -> Alerting {
+        let mut notifier = Notifier::new(me, SETUP.routing.settings.clone()).in_cluster(cluster);
+        notifier.set_rules(SETUP.book.watched.clone(), now);
         Alerting {
             me,
-            correlator: Correlator::new(SETUP.rules.rules()),
-            notifier: Notifier::new(me, SETUP.routing.settings.clone()).in_cluster(cluster),
+            episodes: Episodes::new(me, SETUP.book.clone(), now, WINDOW_BYTES),
+            found: Vec::new(),
+            notifier,
             evaluated: BTreeSet::new(),
             outcomes: Vec::new(),
-            outbox: Records::new(),
+            outbox: Pending::default(),
             writing: None,
             silenced: BTreeSet::new(),
         }
@@ -50,7 +60,10 @@ impl Alerting {
     pub(super) fn take(&mut self, id: EventId, record: &Record<'_>, now: Timestamp, mutant: Option<Mutant>) {
         if let Some(finding) = Finding::read(record) {
             self.evaluated.insert(finding.event);
-            return self.correlator.add(&finding);
+            return self.found.push(DetectionRecord::Finding(finding));
+        }
+        if let Some(entry) = Entry::read(record) {
+            return self.notifier.apply(Input::Entry(id, entry), now);
         }
         let action = Action::read(record).ok().flatten().expect("the other records are actions");
         let is_silence = action.kind.is_on_silence();
@@ -65,9 +78,7 @@ impl Alerting {
     }
 
     pub(super) fn append(&mut self, action: &Action) {
-        let mut fields = RecordBuilder::new();
-        action.write(&mut fields).expect("the action is valid");
-        self.outbox.push(&mut fields, action.at, false).expect("a small record");
+        self.outbox.push(action.at, |fields| action.write(fields).expect("the action is valid"));
     }
 
     /// Writes the findings of one of this node's events, unless it has done so.
@@ -78,9 +89,7 @@ impl Alerting {
         for number in SETUP.rules.matches(&record, &mut Scratch::default()) {
             let rule = &SETUP.rules.rules()[number.0 as usize];
             let finding = Finding::of(rule, &View::of(rule, record), id, &SETUP.aspects).expect("the event has a time");
-            let mut fields = RecordBuilder::new();
-            finding.write(&mut fields);
-            self.outbox.push(&mut fields, finding.time, false).expect("a small record");
+            self.outbox.push(finding.time, |fields| finding.write(fields));
         }
     }
 }
@@ -91,15 +100,17 @@ impl Cluster<'_> {
         for (id, alarm) in self.stored_alarms().filter(|(id, _)| id.log.node == self.sites[who.site].node) {
             alerting.evaluate(id, alarm.records.get(0).expect("an alarm is one record"));
         }
-        self.update_cases(who, alerting);
-        let mut effects = Vec::new();
+        alerting.notifier.apply(Input::Roster(roster.clone()), now);
+        let mut effects = self.register(who, alerting);
         for (id, outcome) in alerting.outcomes.drain(..) {
             alerting.notifier.apply_outcome(id, outcome, now, &mut effects);
         }
-        alerting.notifier.handle(Input::Roster(roster.clone()), now, &mut effects);
+        alerting.notifier.handle(Input::Wake, now, &mut effects);
         for effect in effects {
             match effect {
                 Effect::Append(action) => alerting.append(&action),
+                Effect::Record(Entry::Labels(_)) if self.has(Mutant::LocalLabels) => {}
+                Effect::Record(entry) => alerting.outbox.push(entry.at(), |fields| entry.write(fields)),
                 Effect::Send { receiver, id, notice, .. } => {
                     let outcome = self.page(who, &receiver, &notice, &alerting.silenced)?;
                     alerting.outcomes.push((id, outcome));
@@ -109,47 +120,25 @@ impl Cluster<'_> {
         self.write_outbox(who, alerting)
     }
 
-    /// Gives the notifier the changed episodes, and the labels that could not be read before.
-    fn update_cases(&mut self, who: ProcessId, alerting: &mut Alerting) {
+    /// Proposes the changed episodes, and returns the records that the registrar makes of them.
+    fn register(&mut self, who: ProcessId, alerting: &mut Alerting) -> Vec<Effect> {
         let now = self.wall(who.site);
-        let unlabelled = alerting.notifier.memory().cases().filter(|case| case.lacks_labels());
-        let mut episodes: Vec<Episode> = unlabelled.map(|case| case.episode.clone()).collect();
-        episodes.extend(alerting.correlator.settle(now).into_iter().map(|revision| revision.episode));
-        for episode in episodes {
-            // As in the runtime, an event that has become unreachable does not take its labels along.
-            let known = alerting.notifier.memory().case(&episode.id).filter(|known| !known.lacks_labels());
-            let labels = self.labels(who, &episode).or_else(|| Some(known?.labels.clone()));
-            let labelling = if labels.is_some() { Labelling::Done } else { Labelling::Unreachable };
-            let case = Case { labelling, ..Case::new(episode, labels.unwrap_or_default(), String::new()) };
-            if !alerting.notifier.memory().has(&case) {
-                self.stats.labels_awaited += u64::from(case.lacks_labels());
-                alerting.notifier.apply(Input::Case(case), now);
-            }
+        let replica = SiteReplica { cluster: self, who, fetched: Cell::new(0), awaited: Cell::new(0) };
+        let Alerting { episodes, found, notifier, .. } = alerting;
+        found.drain(..).for_each(|finding| episodes.add(&finding, &replica));
+        for proposal in episodes.propose(&replica, now, now, BTreeMap::new) {
+            notifier.apply(Input::Proposal(Box::new(proposal)), now);
         }
-    }
+        notifier.set_progress(episodes.progress(now));
+        // A call takes no time here, so any event may have become readable.
+        notifier.note_fetched_events(now);
+        let mut effects = Vec::new();
+        notifier.register(&EventReader::new(&SETUP.book, &replica), now, &mut effects);
 
-    /// Returns the labels of the first event that can be read, or `None` if one may become readable later.
-    fn labels(&mut self, who: ProcessId, episode: &Episode) -> Option<Labels> {
-        let mut without_event = Some(Labels::new());
-        for id in &episode.evidence {
-            let records = match self.read(who, &id.log, id.seq) {
-                Body::Here(records) => records,
-                Body::Gone => continue,
-                _ if self.has(Mutant::LocalLabels) => continue,
-                Body::Fetched(records) => {
-                    self.stats.labels_fetched += 1;
-                    records
-                }
-                Body::Unreachable => {
-                    without_event = None;
-                    continue;
-                }
-            };
-            let host =
-                records.get(id.offset as usize).and_then(|event| event.get("host")).expect("an alarm has a host");
-            return Some(Labels::from([("host".to_owned(), host.to_string())]));
-        }
-        without_event
+        let (fetched, awaited) = (replica.fetched.get(), replica.awaited.get());
+        self.stats.labels_fetched += fetched;
+        self.stats.labels_awaited += awaited;
+        effects
     }
 
     fn page(
@@ -186,14 +175,65 @@ impl Cluster<'_> {
         if let Some((id, mut records)) = alerting.writing.take_if(|(id, _)| self.answers.contains_key(id))
             && self.answers[&id].is_err()
         {
-            records.append(&alerting.outbox);
-            alerting.outbox = records;
+            records.append(&alerting.outbox.0);
+            alerting.outbox.0 = records;
         }
-        if alerting.writing.is_none() && !alerting.outbox.is_empty() {
-            let records = std::mem::take(&mut alerting.outbox);
+        if alerting.writing.is_none() && !alerting.outbox.0.is_empty() {
+            let records = std::mem::take(&mut alerting.outbox.0);
             let id = self.submit(who, Class::Findings, records.clone(), true, Purpose::Records)?;
             alerting.writing = Some((id, records));
         }
         Ok(())
+    }
+}
+
+/// What one process can read, and how often it has needed another member for that.
+struct SiteReplica<'r, 'c> {
+    cluster: &'r Cluster<'c>,
+    who: ProcessId,
+    fetched: Cell<u64>,
+    awaited: Cell<u64>,
+}
+
+impl Replica for SiteReplica<'_, '_> {
+    fn name(&self, node: &NodeId) -> String {
+        node.to_string()
+    }
+
+    fn is_restricted(&self, _: &NodeId) -> bool {
+        false
+    }
+
+    fn is_trusted(&self, _: &EventId) -> bool {
+        true
+    }
+
+    fn is_erased(&self, _: &EventId) -> bool {
+        false
+    }
+
+    fn is_disowned(&self, _: &EventId) -> bool {
+        false
+    }
+
+    fn arrived(&self, _: &EventId) -> Option<Timestamp> {
+        None
+    }
+
+    fn event(&self, id: &EventId) -> Answer {
+        let records = match self.cluster.read(self.who, &id.log, id.seq) {
+            Body::Here(records) => records,
+            Body::Gone => return Answer::Gone,
+            _ if self.cluster.has(Mutant::LocalLabels) => return Answer::Gone,
+            Body::Fetched(records) => {
+                self.fetched.update(|count| count + 1);
+                records
+            }
+            Body::Unreachable => {
+                self.awaited.update(|count| count + 1);
+                return Answer::Elsewhere;
+            }
+        };
+        Answer::Found(vigil_detect::with_site(&records.get(id.offset as usize).expect("the block has the event"), ""))
     }
 }

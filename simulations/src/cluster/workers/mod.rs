@@ -76,7 +76,7 @@ impl Workers {
         let cluster = process.node.control().cluster();
         Workers {
             who: process.who,
-            alerting: Alerting::new(me, cluster),
+            alerting: Alerting::new(me, cluster, now),
             driver: Driver::new(me, cluster, now),
             forwarder: Forwarder::new(me, cluster),
             followed: 0,
@@ -86,14 +86,14 @@ impl Workers {
     }
 
     /// Starts again from the log if a theft has changed which records count.
-    fn follow_cuts(&mut self, process: &Process) {
+    fn follow_cuts(&mut self, process: &Process, now: Timestamp) {
         let control = process.node.control();
         let cut = |log: &LogId| Some((*log, control.hidden_from(&process.log.node, log)?));
         let cuts: BTreeMap<LogId, u64> = process.node.logs().filter_map(cut).collect();
         if cuts != self.cuts {
             self.cuts = cuts;
             self.followed = 0;
-            self.alerting = Alerting::new(process.log.node, control.cluster());
+            self.alerting = Alerting::new(process.log.node, control.cluster(), now);
             self.driver.runs = Default::default();
         }
     }
@@ -133,7 +133,7 @@ impl Cluster<'_> {
         let now = self.wall(site);
         let mut workers = earlier.filter(|it| it.who == who).unwrap_or_else(|| Workers::new(process, now));
         if !self.has(Mutant::TrustedThief) {
-            workers.follow_cuts(process);
+            workers.follow_cuts(process, now);
         }
         workers.follow_log(process, now, self.mutant);
         let roster = self.roster(process, &mut workers.complete_at);

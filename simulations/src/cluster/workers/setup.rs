@@ -4,10 +4,11 @@ use std::sync::{Arc, LazyLock};
 
 use vigil_detect::RuleSet;
 use vigil_detect::finding::Aspects;
-use vigil_model::{Cause, Timestamp};
+use vigil_model::{Cause, Hash, Timestamp};
 use vigil_respond::Settings;
 use vigil_respond::channel::Receivers;
 use vigil_respond::routing::{Routing, Secrets};
+use vigil_watch::{Activation, RuleBook};
 use vigil_workflows::{Active, Catalog, Workflow};
 
 /// Two alarms of a host open its incident, whichever members have received them.
@@ -47,6 +48,7 @@ pub(crate) fn receiver_of(host: &str) -> &'static str {
 
 pub(super) struct Setup {
     pub(super) rules: RuleSet,
+    pub(super) book: Arc<RuleBook>,
     pub(super) aspects: Aspects,
     pub(super) routing: Routing,
     pub(super) catalog: Catalog,
@@ -55,7 +57,8 @@ pub(super) struct Setup {
 pub(super) static SETUP: LazyLock<Setup> = LazyLock::new(|| {
     let (rules, refused) = vigil_detect::read("alarms.yml", RULES);
     assert!(refused.is_empty(), "{refused:?}");
-    Setup { aspects: Aspects::new(&rules), rules: RuleSet::new(rules), routing: routing(), catalog: catalog() }
+    let book = Arc::new(RuleBook::new(rules.clone().into(), Hash::ZERO, 0, [].into(), |_| Activation::default()));
+    Setup { book, aspects: Aspects::new(&rules), rules: RuleSet::new(rules), routing: routing(), catalog: catalog() }
 });
 
 fn routing() -> Routing {

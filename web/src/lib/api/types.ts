@@ -34,7 +34,7 @@ export type Account = {
   /** `local`, or the company's identity provider. */
   provider: string;
   state: UserState;
-  /** Only in the response to a change of rights, if it may have reached another person than was meant. */
+  /** Only in the response to a change that may have reached another person than was meant, or keeps pages from arriving. */
   warning?: string;
   /** The shared documents that name the user. Only in a privacy report or an erasure. */
   warnings?: string[];
@@ -1116,6 +1116,8 @@ export type DocumentDetails = {
   /** The content as YAML. */
   text: string;
   title: string;
+  /** Only in the response to a change: the notifications that it keeps from arriving. */
+  warnings?: string[];
 };
 
 /** The differences between two versions. */
@@ -1335,6 +1337,9 @@ export type EncryptArchive = {
   /** Whether it may take the place of another recovery key. Existing objects still need that one. */
   replace?: boolean;
 };
+
+/** Why an incident is resolved. `recovered`: Its condition no longer holds, or its events have stopped. `by_hand`: A person or a workflow has resolved it. `rule_changed`: Its rule was edited, and does not raise it any more. `no_longer_watched`: Nothing evaluates its condition any more, which may still hold. */
+export type EndReason = "recovered" | "by_hand" | "rule_changed" | "no_longer_watched";
 
 /** Response of `DELETE /v1/users/{user}`. */
 export type ErasedUser = {
@@ -2130,6 +2135,8 @@ export type Incident = {
   events: number;
   /** Event time of the first evidence. */
   from: string;
+  /** Its hosts, if it has events of several and therefore no label `host`; else absent. */
+  hosts?: string[];
   id: string;
   /** The incidents that inhibit its notifications. */
   inhibited_by: string[];
@@ -2139,6 +2146,8 @@ export type Incident = {
   phase?: AlertPhase;
   /** The policies that escalate it; absent if there are none. */
   policies?: string[];
+  /** Why it is resolved; absent in any other state. */
+  reason?: EndReason;
   /** The receivers that are notified of it. */
   receivers: string[];
   /** The id of the rule. */
@@ -4490,6 +4499,8 @@ export type SsoTestRequest = {
 
 /** A node's identity and health: the response of `GET /v1/status`. */
 export type Status = {
+  /** Better defaults that this installation does not have yet, one sentence each; absent if there are none. */
+  advice?: string[];
   /** Scheduled backups; absent without `backup.to`. */
   backup?: BackupSchedule;
   /** The certificates that listeners present; absent if there are none. */
@@ -4854,8 +4865,8 @@ export type TimelineEntryStatus = {
   what: TimelineEvent;
 };
 
-/** What happened in an entry of an incident's timeline. `action`: A response action was requested or decided, or has changed its state. `escalated`: A node took a step of an escalation policy. `note` names the members that it was cut off from. `telling`: A notification is being sent. `told`: A notification was delivered. `workflow`: A run of a workflow has started, taken a step or ended. */
-export type TimelineEvent = "began" | "evidence" | "acknowledged" | "unacknowledged" | "resolved" | "reopened" | "assigned" | "noted" | "action" | "escalated" | "telling" | "told" | "workflow";
+/** What happened in an entry of an incident's timeline. `ended`: It has ended without anybody's decision. `about` gives the reason. `action`: A response action was requested or decided, or has changed its state. `escalated`: A node took a step of an escalation policy. `note` names the members that it was cut off from. `telling`: A notification is being sent. `told`: A notification was delivered. `workflow`: A run of a workflow has started, taken a step or ended. */
+export type TimelineEvent = "began" | "evidence" | "acknowledged" | "unacknowledged" | "resolved" | "ended" | "reopened" | "assigned" | "noted" | "action" | "escalated" | "telling" | "told" | "workflow";
 
 /** Request of `POST /v1/tokens`, validated by [`TokenRequest::read`]. */
 export type TokenRequest = {
@@ -5070,7 +5081,7 @@ export type User = {
   /** `local`, or the company's identity provider. */
   provider: string;
   state: UserState;
-  /** Only in the response to a change of rights, if it may have reached another person than was meant. */
+  /** Only in the response to a change that may have reached another person than was meant, or keeps pages from arriving. */
   warning?: string;
 };
 

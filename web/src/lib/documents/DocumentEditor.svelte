@@ -73,10 +73,10 @@
     draft = { text: next, base: draft?.base ?? details?.base ?? [] };
   }
 
-  const change = action(async (request: () => Promise<unknown>, done: string) => {
-    await request();
+  const change = action(async (request: () => Promise<{ warnings?: string[] }>, done: string) => {
+    const { warnings = [] } = await request();
     await stored.reload();
-    toast(done);
+    toast([done, ...warnings].join('; '));
   });
 
   function discard() {
@@ -89,6 +89,7 @@
     const request = async () => {
       await saveWithSecrets(kind.name, id, text, draft?.base ?? details?.base ?? [], activate);
       draft = undefined;
+      return {};
     };
     return change.run(request, activate ? 'Saved and activated' : 'Saved');
   }

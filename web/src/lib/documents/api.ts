@@ -43,7 +43,7 @@ export const switchDocument = (
   id: string,
   verb: 'activate' | 'deactivate' | 'rollback',
   version?: string,
-) => api.post(`${route(kind, id)}/${verb}`, { version });
+) => api.post<Api.DocumentDetails>(`${route(kind, id)}/${verb}`, { version });
 
 export const deleteDocument = (kind: string, { id, base }: Summary) =>
-  api.delete(route(kind, id), { params: { base } });
+  api.delete<Api.DocumentDetails>(route(kind, id), { params: { base } });

@@ -24,17 +24,19 @@ function selectedLabels(expression: string): Record<string, string> {
 
 export function concerns(
   { kind, name }: Subject,
-  { labels: own, alert, assets = [] }: Incident,
+  { labels: own, alert, assets = [], hosts = [] }: Incident,
   asset?: Asset,
 ): boolean {
   const labels = { ...selectedLabels(alert?.expr ?? ''), ...own };
   const inMetrics =
-    kind === 'host' ? [hostOf(labels), labels.node] : [labels.job, withoutNamespace(labels.job ?? ''), labels.server];
+    kind === 'host'
+      ? [hostOf(labels), labels.node, ...hosts]
+      : [labels.job, withoutNamespace(labels.job ?? ''), labels.server];
   const named = [...storedNames(kind).map((label) => labels[label]), ...inMetrics];
   return named.includes(name) || assets.some((each) => each.kind === kind && each.name === (asset?.name ?? name));
 }
 
-/** An incident has the host of its first event as a label, but the service only if its rule groups by it. */
+/** An incident names its hosts, but its service only if its rule groups by it. */
 async function withService(incident: Incident, signal: AbortSignal): Promise<Incident> {
   if (!serviceByIncident.has(incident.id)) {
     try {

@@ -37,7 +37,7 @@
 
   const filter = $derived(linkableQuery(rule.data?.query));
 
-  // A label narrows the search only if the events are stored with it. `host` is just that of the first event, so it
+  // A label narrows the search only if the events are stored with it. Events of other hosts may follow, so `host`
   // would hide evidence unless the rule groups by it. Without the rule's filter it is the best there is.
   const query = $derived.by(() => {
     const byHost = !filter || /^group-by:.*\bhost\b/m.test(rule.data?.text ?? '');

@@ -7,7 +7,7 @@
   import { Text, Time } from '$lib/ui';
   import { incidentPath, type Incident } from './api';
   import IncidentSeverity from './IncidentSeverity.svelte';
-  import { describeIncident, describeLabels, eventLabels, describeState } from './labels';
+  import { describeIncident, describeState, describeSubject } from './labels';
 
   let { incidents, selected }: { incidents: Incident[]; selected?: SvelteSet<string> } = $props();
 
@@ -48,7 +48,7 @@
         <span class="severity"><IncidentSeverity severity={incident.severity} /></span>
         <span class="title">
           <strong><Text text={incident.title} /></strong>
-          <span class="mono muted"><Text text={describeLabels(eventLabels(incident))} /></span>
+          <span class="mono muted"><Text text={describeSubject(incident)} /></span>
         </span>
         <span class="pair">
           <span class:open={incident.state === 'open'}>{capitalize(describeState(incident))}</span>

@@ -20,7 +20,7 @@
   import DecisionDialog from './DecisionDialog.svelte';
   import Evidence from './Evidence.svelte';
   import IncidentSeverity from './IncidentSeverity.svelte';
-  import { describeLabels, eventLabels, describeState } from './labels';
+  import { describeState, describeSubject } from './labels';
   import NotificationsCard from './NotificationsCard.svelte';
   import OwnerCard from './OwnerCard.svelte';
   import Timeline from './Timeline.svelte';
@@ -51,7 +51,7 @@
 <Page title={incident?.title ?? 'Incident'}>
   {#snippet status()}
     {#if incident}
-      {@const labels = describeLabels(eventLabels(incident))}
+      {@const labels = describeSubject(incident)}
       <div class="facts">
         <IncidentSeverity severity={incident.severity} />
         <strong role="status">{capitalize(describeState(incident))}</strong>
@@ -77,7 +77,7 @@
   <ErrorMessage error={toggle.error} />
   {#if details.error?.status === 404}
     <Empty title="This node does not have the incident">
-      It is older than 30 days, or has not been replicated to {session.node} yet. In that case it appears here by itself.
+      It has expired, or has not been replicated to {session.node} yet. In that case it appears here by itself.
       <a href={href('/incidents', { state: 'all' })}>Show all incidents</a>.
     </Empty>
   {:else}

@@ -33,7 +33,7 @@
       {#if unresolved.length > SHOWN}<li>and {unresolved.length - SHOWN} more</li>{/if}
     </ul>
     <p class="note">
-      {#if resolved}It also matches {plural(resolved, 'resolved incident')} of the last 30 days.{/if}
+      {#if resolved}It also matches {plural(resolved, 'resolved incident')}.{/if}
       New incidents that match are recorded, but nobody is notified.
     </p>
   {:else}

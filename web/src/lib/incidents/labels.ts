@@ -12,9 +12,15 @@ export function describeLabels(labels: [string, string][]): string {
   return labels.map(([name, value]) => `${name}=${value}`).join(', ');
 }
 
+/** What an incident is about: its event labels, and its hosts if it has several. */
+export function describeSubject(incident: Incident): string {
+  const hosts: [string, string][] = incident.hosts ? [['hosts', incident.hosts.join(' ')]] : [];
+  return describeLabels([...eventLabels(incident), ...hosts]);
+}
+
 /** The title with the event labels, for places that list incidents on one line. */
 export function describeIncident(incident: Incident): string {
-  const labels = describeLabels(eventLabels(incident));
+  const labels = describeSubject(incident);
   return labels ? `${incident.title} (${labels})` : incident.title;
 }
 
@@ -31,6 +37,8 @@ export const DURATIONS = [
   { value: '30d', label: '30 days', ms: 30 * 86_400_000 },
 ];
 
-/** The state, with the phase of an alert that does not simply fire. */
-export const describeState = ({ state, phase }: Incident) =>
-  !phase || phase === 'firing' || phase === 'resolved' ? state : `${state}, ${phase}`;
+/** The state, with the phase of an alert that does not simply fire, or the reason for an end that is no recovery. */
+export function describeState({ state, phase, reason }: Incident): string {
+  if (reason && reason !== 'recovered' && reason !== 'by_hand') return `${state}, ${reason.replaceAll('_', ' ')}`;
+  return !phase || phase === 'firing' || phase === 'resolved' ? state : `${state}, ${phase}`;
+}

@@ -28,6 +28,7 @@ const TITLES: Record<string, string> = {
   acknowledged: 'Acknowledged',
   unacknowledged: 'Unacknowledged',
   resolved: 'Resolved',
+  ended: 'Ended',
   reopened: 'Reopened',
   assigned: 'Assigned',
   action: 'Action',
@@ -35,7 +36,7 @@ const TITLES: Record<string, string> = {
   noted: 'Comment',
   workflow: 'Workflow',
 };
-const MARKS: Record<string, Entry['mark']> = { resolved: 'good', reopened: 'bad' };
+const MARKS: Record<string, Entry['mark']> = { resolved: 'good', ended: 'good', reopened: 'bad' };
 
 /** Notifications that start within this time of each other share an entry. */
 const SAME_ENTRY_MS = 60_000;
@@ -90,7 +91,7 @@ export function buildTimeline(moments: Moment[], evidence: keyof typeof WORDS = 
     } else if (what === 'evidence') {
       entries.push(resolved ? { at, title: 'Reopened', mark: 'bad', text: words.again } : { at, title: words.latest });
     } else {
-      if (what in MARKS) resolved = what === 'resolved';
+      if (what in MARKS) resolved = what !== 'reopened';
       entries.push(decisionEntry(moment));
     }
   }
@@ -110,5 +111,6 @@ function notificationTitle({ status, repeat }: Moment): string {
 function decisionEntry({ at, what, about, by, note }: Moment): Entry {
   const entry = { at, title: TITLES[what] ?? what, mark: MARKS[what], by, note };
   if (what === 'escalated') return { at, title: entry.title, text: `${about} (on ${[by, note].join(' ').trim()})` };
+  if (what === 'ended' && about !== 'recovered') return { ...entry, mark: undefined, text: about };
   return what === 'acknowledged' ? { ...entry, until: about.replace('until ', '') } : { ...entry, text: about };
 }

@@ -39,8 +39,8 @@
     change(
       'Disable',
       'Their sessions end and they cannot sign in until you enable the account. API tokens that they know keep working.',
-      () => api.post(`${path}/disable`),
-      () => `Disabled ${name}`,
+      () => api.post<User>(`${path}/disable`),
+      ({ warning }) => (warning ? `Disabled ${name}; ${warning}` : `Disabled ${name}`),
     );
   const erase = () =>
     change(

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { api } from '$lib/api';
   import { action } from '$lib/api/resource.svelte';
-  import { Dialog, Field } from '$lib/ui';
+  import { Dialog, Field, toast } from '$lib/ui';
   import { untrack } from 'svelte';
   import type { Group, User } from './api';
   import Choices from './Choices.svelte';
@@ -28,7 +28,10 @@
   const changed = (part: 'profile' | 'grant') => JSON.stringify(draft[part]) !== JSON.stringify(before[part]);
 
   async function update({ id }: User) {
-    if (changed('profile')) await api.post(`/v1/users/${id}/profile`, draft.profile);
+    if (changed('profile')) {
+      const { warning } = await api.post<User>(`/v1/users/${id}/profile`, draft.profile);
+      if (warning) toast(warning);
+    }
     // Additions come first, so that administrators who move their own role to a group keep it throughout.
     for (const group of draft.groups.filter((group) => !before.groups.includes(group))) {
       await api.put(`/v1/groups/${group}/members/${id}`);

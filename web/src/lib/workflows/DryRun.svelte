@@ -4,7 +4,7 @@
   import { action, resource } from '$lib/api/resource.svelte';
   import type { DryRun } from '$lib/api/types';
   import { listIncidents } from '$lib/incidents/api';
-  import { describeLabels, eventLabels } from '$lib/incidents/labels';
+  import { describeSubject } from '$lib/incidents/labels';
   import { Card, CodeBlock, ErrorMessage, Field, Status } from '$lib/ui';
   import Steps from './Steps.svelte';
 
@@ -15,7 +15,7 @@
     { value: '', label: 'A made-up incident' },
     ...(recent.data?.incidents ?? []).map((it) => ({
       value: it.id,
-      label: `${it.title} ${describeLabels(eventLabels(it))}`,
+      label: `${it.title} ${describeSubject(it)}`,
     })),
   ]);
   let incident = $state('');

@@ -82,10 +82,10 @@
           </Pager>
         {:else if params.size && String(params) !== 'state=all'}
           <Empty title="No incident matches these filters">
-            <a href={href('/incidents', { state: 'all' })}>Show all incidents</a> of the last 30 days.
+            <a href={href('/incidents', { state: 'all' })}>Show all incidents</a>.
           </Empty>
         {:else}
-          <Empty title={params.size ? 'No incidents in the last 30 days' : 'No unresolved incidents'}>
+          <Empty title={params.size ? 'No incidents yet' : 'No unresolved incidents'}>
             An incident appears here when new events match an <a href={href('/rules')}>active rule</a>.
           </Empty>
         {/if}

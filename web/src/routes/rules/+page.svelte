@@ -40,7 +40,7 @@
     );
     return new Map(times.sort((a, b) => a[1] - b[1]));
   });
-  const noMatch = $derived(!incidents.data ? 'Unknown' : incidents.data.more ? 'None recently' : 'None in 30 days');
+  const noMatch = $derived(!incidents.data ? 'Unknown' : incidents.data.more ? 'None recently' : 'None');
   const sorted = $derived(
     (rules.data ?? []).toSorted(
       (a, b) =>

@@ -37,7 +37,7 @@ impl Node {
     }
 
     fn endings(&mut self, second: i64) -> Vec<Option<Timestamp>> {
-        self.changes(second).iter().map(|episode| self.windows.ended_at(episode)).collect()
+        self.changes(second).iter().map(|episode| self.windows.lifecycle(episode)?.occurrence?.ended).collect()
     }
 }
 

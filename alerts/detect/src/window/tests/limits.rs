@@ -6,7 +6,9 @@ use super::given::*;
 use crate::Rule;
 use crate::window::{Partial, Windows};
 
-/// Returns many copies of a rule, so that each gets a small memory budget.
+const SMALL_MEMORY: usize = 128 << 10;
+
+/// Returns many copies of a rule.
 fn many(one: &Rule) -> Vec<Rule> {
     (0..2_000).map(|n| Rule { id: format!("r{n}"), ..one.clone() }).collect()
 }
@@ -17,7 +19,7 @@ fn group_overflow_keeps_the_same_groups_in_any_order() {
     let events: Vec<Event> = (0..5_000).map(|host| event(HOUR, &[("host", &host.to_string())])).collect();
     let partials = counted(&rules[7..8], &events);
     let kept = |partials: &mut dyn Iterator<Item = &Partial>| {
-        let mut windows = Windows::new(&rules, Timestamp(BEGIN));
+        let mut windows = Windows::with_memory(&rules, Timestamp(BEGIN), SMALL_MEMORY);
         partials.for_each(|partial| windows.add(partial));
         windows.judge(Timestamp(BEGIN + 2 * HOUR), &last_seen(&[]));
         assert_eq!(windows.overflowing().collect::<Vec<_>>(), [("r7", Timestamp(BEGIN + DAY))]);
@@ -27,6 +29,15 @@ fn group_overflow_keeps_the_same_groups_in_any_order() {
     let groups = kept(&mut partials.iter());
     assert!((20..1_000).contains(&groups.len()), "{}", groups.len());
     assert_eq!(kept(&mut partials.iter().rev()), groups);
+}
+
+#[test]
+fn idle_rules_leave_their_memory_to_a_busy_one() {
+    let rules = many(&when("group-by: host\nwindow: 1d\nwhen: count > 0"));
+    let events: Vec<Event> = (0..2_000).map(|host| event(HOUR, &[("host", &host.to_string())])).collect();
+    let mut windows = Windows::new(&rules, Timestamp(BEGIN));
+    counted(&rules[7..8], &events).iter().for_each(|partial| windows.add(partial));
+    assert_eq!(windows.judge(Timestamp(BEGIN + 2 * HOUR), &last_seen(&[])).len(), 2_000);
 }
 
 #[test]
@@ -62,7 +73,7 @@ fn only_rules_that_look_back_are_impaired_by_forgotten_windows() {
 fn the_newest_windows_are_kept_and_the_rest_is_reported() {
     let rules = many(&when("group-by: host\nwindow: 1m\nwhen: count > 0"));
     let events: Vec<Event> = (0..300).map(|minute| event(minute * MINUTE, &[("host", &minute.to_string())])).collect();
-    let mut windows = Windows::new(&rules, Timestamp(BEGIN));
+    let mut windows = Windows::with_memory(&rules, Timestamp(BEGIN), SMALL_MEMORY);
     assert_eq!(windows.overflowing().count(), 0);
     let partials = counted(&rules[7..8], &events);
     partials.iter().for_each(|partial| windows.add(partial));

@@ -1,9 +1,13 @@
 //! Tells the approvers of this node's actions that they are needed.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use vigil_action_queue::State;
 use vigil_model::{Severity, Timestamp};
 use vigil_respond::{Envelope, MessageKind, Notice, Status};
@@ -12,6 +16,8 @@ use vigil_workflows::runs::derive_key;
 use super::Desk;
 use super::views::summary;
 use crate::base::clock;
+use crate::base::data_dir::APPROVALS_FILE;
+use crate::base::os::files::write_private;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 
@@ -27,27 +33,43 @@ type Requests = BTreeMap<String, String>;
 
 struct Announcer {
     desk: Arc<Desk>,
-    /// Actions and the channels that know of them. After a restart, those are told once more.
-    told: BTreeSet<(String, String)>,
-    alerts: Vec<OpenAlert>,
+    /// The messages about actions that may still wait. The file keeps them across a restart.
+    sent: Vec<Message>,
+    path: PathBuf,
 }
 
-/// A message that a paging service keeps open until it gets the resolution.
-struct OpenAlert {
+#[derive(Serialize, Deserialize)]
+struct Message {
     channel: String,
     actions: Vec<String>,
-    notice: Notice,
 }
 
 pub(super) fn start(desk: Arc<Desk>, tasks: &mut Tasks) {
     let plan = Plan::new("approvers").wake_on(desk.changed.changes()).debounce(GATHER).long_rounds();
-    tasks.blocking_worker(plan, Announcer { desk, told: BTreeSet::new(), alerts: Vec::new() });
+    let path = desk.data_dir.join(APPROVALS_FILE);
+    let sent = read(&path).unwrap_or_else(|error| {
+        tracing::warn!(%error, path = %path.display(), "cannot read who was asked for approvals; asking again");
+        Vec::new()
+    });
+    tasks.blocking_worker(plan, Announcer { desk, sent, path });
+}
+
+fn read(path: &Path) -> io::Result<Vec<Message>> {
+    match std::fs::read(path) {
+        Ok(bytes) => Ok(serde_json::from_slice(&bytes)?),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+        Err(error) => Err(error),
+    }
 }
 
 impl BlockingWorker for Announcer {
     fn round(&mut self) -> Outcome {
+        // Until then, no action would seem to wait.
+        if !self.sent.is_empty() && !self.desk.is_loaded.load(Ordering::Acquire) {
+            return Ok(Next::After(GATHER));
+        }
         let untold = self.untold();
-        let obsolete = self.take_obsolete_alerts();
+        let obsolete = self.take_obsolete();
         if untold.is_empty() && obsolete.is_empty() {
             return Ok(Next::OnChange);
         }
@@ -57,11 +79,13 @@ impl BlockingWorker for Announcer {
             }
             self.ask(channel, requests);
         }
-        for alert in obsolete {
-            if self.desk.rows.shared.is_stopping() {
-                break;
+        for message in obsolete {
+            if self.desk.rows.shared.is_stopping() || !self.resolve(&message) {
+                self.sent.push(message);
             }
-            self.resolve(alert);
+        }
+        if let Err(error) = write_private(&self.path, &serde_json::json!(self.sent).to_string()) {
+            tracing::warn!(%error, "cannot note who was asked for approvals; a restart would ask again");
         }
         Ok(Next::After(PAUSE))
     }
@@ -69,24 +93,22 @@ impl BlockingWorker for Announcer {
 
 impl Announcer {
     fn ask(&mut self, channel: String, requests: Requests) {
-        let notice = self.notice(&requests);
         // One key for all, or each new request would restart the wait for the fallback.
-        if !self.send(&Envelope::new(RULE, &channel, MessageKind::Question), &notice) {
-            return;
-        }
-        self.told.extend(requests.keys().map(|id| (id.clone(), channel.clone())));
-        let routing = self.desk.incidents.state.alerting.routing();
-        if routing.settings.receivers.get(&channel).is_some_and(|receiver| receiver.keeps_alerts_open()) {
-            self.alerts.push(OpenAlert { channel, actions: requests.into_keys().collect(), notice });
+        if self.send(&Envelope::new(RULE, &channel, MessageKind::Question), &self.notice(&requests)) {
+            self.sent.push(Message { channel, actions: requests.into_keys().collect() });
         }
     }
 
-    fn resolve(&mut self, alert: OpenAlert) {
-        let id = derive_key(&[&alert.notice.id, "resolved"]);
-        let envelope = Envelope::new(&id, &alert.channel, MessageKind::Resolution);
-        if !self.send(&envelope, &Notice { id, status: Status::Resolved, ..alert.notice.clone() }) {
-            self.alerts.push(alert);
+    /// Closes a message at a paging service, which keeps it open until then. Returns false if that has failed.
+    fn resolve(&self, message: &Message) -> bool {
+        let routing = self.desk.incidents.state.alerting.routing();
+        if !routing.settings.receivers.get(&message.channel).is_some_and(|receiver| receiver.keeps_alerts_open()) {
+            return true;
         }
+        let asked = self.notice(&message.actions.iter().map(|id| (id.clone(), format!("{id:.8}"))).collect());
+        let id = derive_key(&[&asked.id, "resolved"]);
+        let envelope = Envelope::new(&id, &message.channel, MessageKind::Resolution);
+        self.send(&envelope, &Notice { id, status: Status::Resolved, ..asked })
     }
 
     /// Returns false if another attempt is needed.
@@ -94,25 +116,27 @@ impl Announcer {
         !matches!(self.desk.incidents.messenger().send(envelope, notice), vigil_respond::Outcome::Failed(..))
     }
 
-    /// Removes the alerts none of whose actions waits any more.
-    fn take_obsolete_alerts(&mut self) -> Vec<OpenAlert> {
+    /// Removes the messages none of whose actions waits any more.
+    fn take_obsolete(&mut self) -> Vec<Message> {
         let book = self.desk.book.lock();
         let waits = |id: &String| book.get(id).is_some_and(|entry| entry.state().is_waiting());
-        self.alerts.extract_if(.., |alert| !alert.actions.iter().any(waits)).collect()
+        self.sent.extract_if(.., |message| !message.actions.iter().any(waits)).collect()
     }
 
     /// Returns what each channel has yet to learn.
-    fn untold(&mut self) -> BTreeMap<String, Requests> {
+    fn untold(&self) -> BTreeMap<String, Requests> {
         let routing = self.desk.incidents.state.alerting.routing();
         let book = self.desk.book.lock();
-        self.told.retain(|(id, _)| book.get(id).is_some_and(|entry| entry.state().is_waiting()));
+        let of_messages =
+            self.sent.iter().flat_map(|it| it.actions.iter().map(|id| (id.as_str(), it.channel.as_str())));
+        let told: BTreeSet<(&str, &str)> = of_messages.collect();
         let mut untold: BTreeMap<String, Requests> = BTreeMap::new();
         for entry in book.open(self.desk.members.me()).filter(|entry| entry.state() == State::AwaitingApproval) {
             let (Some(planned), Some(progress)) = (&entry.planned, entry.progress()) else { continue };
             let id = entry.id();
             let until = Timestamp::from_millis(planned.plan.expires_ms / 1_000 * 1_000);
             for channel in routing.settings.channels_to_ask(&planned.plan.approvers, RULE, clock::now()) {
-                if !self.told.contains(&(id.to_owned(), channel.to_owned())) {
+                if !told.contains(&(id, channel)) {
                     let line = format!("{id:.8}: {}, until {until} ({})", summary(entry.request()), progress.detail);
                     untold.entry(channel.to_owned()).or_default().insert(id.to_owned(), line);
                 }

@@ -1,18 +1,15 @@
-//! Evaluates rules, and turns findings into cases.
+//! Reads the log for [`vigil_watch`], and passes its proposals to the notifying worker.
 //!
 //! Events ingested by this node are evaluated against the rules, and the findings are written to its own log
-//! ([`LogEvaluator`]). The findings of all nodes, including this one, form episodes ([`EpisodeBuilder`]), which go to
-//! the notifying worker. All state comes from the log: findings are read again at startup.
+//! ([`LogEvaluator`]). The findings of all nodes, including this one, form [`Episodes`]. All state comes from the log:
+//! the recent findings are read again at startup.
 
-mod cases;
-mod episodes;
-mod evaluation;
-mod history;
+mod erased;
 mod outages;
-mod own_progress;
+mod recall;
 mod replay;
-mod stragglers;
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -20,23 +17,22 @@ use crossbeam_channel::Sender;
 use tokio::sync::watch;
 use vigil_backend::TailBatch;
 use vigil_crdt::StoreError;
-use vigil_detect::RuleSet;
-use vigil_model::{BlockRef, Class, Hash, Timestamp};
-use vigil_respond::Case;
+use vigil_model::{BlockRef, Class, Timestamp};
+use vigil_respond::limits::recent_since;
+use vigil_respond::registrar::{DetectionProgress, Proposal};
+use vigil_watch::forwarded::EVENTS_MAX;
+use vigil_watch::{Body, DetectionRecord, Episodes, Load, LogEvaluator, Replica, RuleBook};
 
-use self::episodes::{EpisodeBuilder, FindingsRecord, read};
-use self::evaluation::LogEvaluator;
-use self::history::{History, Recalled};
-use self::outages::RoundStart;
+use self::erased::Erased;
+pub(super) use self::outages::RoundStart;
+use self::recall::Recall;
 use super::context::AlertContext;
-use super::findings::received;
-use super::forwarded::EVENTS_MAX;
 use super::outbox::{BUSY, GATHER, Outbox};
-use super::overflow::Overflow;
+use super::replica::LocalReplica;
 use super::rule_health::{Evaluator, Trouble};
 use super::rules::ActiveRules;
-use crate::alerts::roster::PeerWatermarks;
-use crate::base::class_reader::ClassReader;
+use crate::alerts::roster::{self, PeerWatermarks};
+use crate::base::class_reader::{ClassReader, sealed};
 use crate::base::clock;
 use crate::base::worker::Next;
 
@@ -52,40 +48,46 @@ const LAG_MAX: Duration = Duration::from_secs(60);
 /// It must be short enough not to look like a suspension of the machine.
 const PAUSE_WITHOUT_RULES: Duration = Duration::from_secs(5);
 
-/// What detection tells the notifying worker. The first one has all cases that the log held at the start, except
-/// the old ones that are still being recalled.
+/// What detection tells the notifying worker. The first one for a set of rules has all their current episodes.
 pub(super) struct Detected {
     /// The rules that new events are evaluated against.
-    pub(super) rules: ActiveRules,
-    /// The cases that are new or have changed.
-    pub(super) cases: Vec<Case>,
-    /// Cases of the past that count only if a notification or a decision shows that they were incidents.
-    pub(super) doubtful: Vec<Case>,
-    /// Whether cases of the past are still to come.
-    pub(super) is_recalling: bool,
-    /// The time up to which detection has processed the log.
-    pub(super) until: Timestamp,
-    pub(super) overflow: Overflow,
+    pub(super) rules: Arc<RuleBook>,
+    /// The episodes that are new or have changed.
+    pub(super) proposals: Vec<Proposal>,
+    pub(super) progress: DetectionProgress,
+    /// Whether incidents of release 0.2 are still to come.
+    pub(super) is_upgrading: bool,
+    pub(super) load: Load,
+}
+
+/// How much of the past a start looks at.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Start {
+    Usual,
+    /// The last release computed its incidents at each start. They are computed once more, to be recorded.
+    Upgrade,
 }
 
 /// The state of detection.
 pub(super) struct Detector {
     context: AlertContext,
+    active: ActiveRules,
     evaluator: LogEvaluator,
-    episode_builder: EpisodeBuilder,
-    history: History,
+    episodes: Episodes,
+    erased: Erased,
+    recall: Recall,
     outbox: Outbox,
     /// The last local sequence number processed.
     seen: u64,
-    /// It feeds `episode_builder`. After the start it is ahead of `seen`, until the older events are evaluated.
+    /// It feeds `episodes`. After the start it is ahead of `seen`, until the older events are evaluated.
     findings: ClassReader,
     /// Time up to which this node's events have been processed; the current time when none are pending.
     upto: Timestamp,
     watermarks: PeerWatermarks,
     /// Signals changes of the active rules.
     rules: watch::Receiver<ActiveRules>,
-    /// When the last report was made, and the rule set that it named.
-    reported: Option<(Timestamp, Hash)>,
+    /// When the last report about the present rules was made.
+    reported: Option<Timestamp>,
     reports: Sender<Detected>,
     /// When a round last found new blocks.
     active_at: Timestamp,
@@ -94,14 +96,20 @@ pub(super) struct Detector {
 
 impl Detector {
     /// Loads the findings from the log, and evaluates the events that the previous process left unprocessed.
-    pub(super) fn begin(context: AlertContext, reports: Sender<Detected>) -> Result<Detector, StoreError> {
+    pub(super) fn begin(
+        context: AlertContext,
+        start: Start,
+        reports: Sender<Detected>,
+    ) -> Result<Detector, StoreError> {
         let now = clock::now();
         let rules = context.rules.active();
         let active = context.rules.now();
         let mut detector = Detector {
-            evaluator: LogEvaluator::new(active.clone(), RuleSet::new(active.rules.clone()), context.log, 0),
-            episode_builder: EpisodeBuilder::new(context.log.node, active, now, context.window_bytes),
-            history: History::default(),
+            evaluator: LogEvaluator::new(active.book.clone(), context.log, 0),
+            episodes: new_episodes(&context, &active, now),
+            active,
+            erased: Erased::default(),
+            recall: Recall::default(),
             outbox: Outbox::new(context.admin.core.clone()),
             seen: context.begins_after,
             findings: ClassReader::new(Class::Findings),
@@ -116,10 +124,13 @@ impl Detector {
         };
         for outage in outages::before_start(&detector.context, now) {
             tracing::debug!(from = %outage.from, until = %outage.until, "absence rules allow for this downtime");
-            detector.episode_builder.note_outage(outage);
+            detector.episodes.note_outage(outage);
+            detector.recall.add_outage(outage, &detector.active.book, now);
         }
-        detector.read_log(now)?;
-        detector.begin_pass(|_| true, now);
+        detector.read_log(start, now)?;
+        if start == Start::Upgrade {
+            detector.recall.begin_upgrade(&detector.context, &detector.active.book, detector.findings.position(), now);
+        }
         Ok(detector)
     }
 
@@ -130,7 +141,7 @@ impl Detector {
         if let Some(previous) = self.round_began.replace(round)
             && let Some(outage) = outages::between(&self.context, previous, round)
         {
-            self.episode_builder.note_outage(outage);
+            self.episodes.note_outage(outage);
         }
         // A notifier that cannot keep up slows detection down.
         if self.reports.is_full() {
@@ -140,10 +151,10 @@ impl Detector {
         if self.is_behind() {
             self.active_at = now;
         }
-        let rules_before = self.evaluator.active().set;
+        let rules_before = self.active.book.clone();
         if let Some(detected) = self.step(now) {
-            let is_urgent = !detected.cases.is_empty() || detected.rules.set != rules_before;
-            // A notifier that has failed starts detection again, which then reports all cases.
+            let is_urgent = !detected.proposals.is_empty() || !Arc::ptr_eq(&detected.rules, &rules_before);
+            // A notifier that has failed starts detection again, which then proposes all episodes.
             let _ = self.reports.send(detected);
             if is_urgent {
                 self.context.calls.wake();
@@ -163,16 +174,16 @@ impl Detector {
     }
 
     fn next(&self, now: Timestamp) -> Next {
-        if self.is_behind() || !self.outbox.is_empty() || self.history.has_work() {
+        if self.is_behind() || !self.outbox.is_empty() || self.recall.has_work() {
             return Next::After(BUSY);
         }
         if now.minus(ACTIVE_FOR) < self.active_at {
             return Next::After(ACTIVE_PAUSE);
         }
-        if self.evaluator.active().rules.is_empty() {
+        if self.active.rules.is_empty() {
             return Next::Poll(PAUSE_WITHOUT_RULES);
         }
-        Next::OnChangeOrAfter(clock::until(self.episode_builder.next_evaluation()).clamp(ACTIVE_PAUSE, ACTIVE_FOR))
+        Next::OnChangeOrAfter(clock::until(self.episodes.next_evaluation()).clamp(ACTIVE_PAUSE, ACTIVE_FOR))
     }
 
     /// Does a bounded amount of work. Returns a report if one is due.
@@ -185,35 +196,44 @@ impl Detector {
             self.follow_findings(now);
             self.evaluator.flush_if_due(now, &mut self.outbox);
         }
-        let Recalled { mut cases, doubtful } = self.recall(now);
-        cases.extend(self.changed_cases(now));
+        let mut proposals = self.recall.take_turn(&self.context, &self.episodes, self.findings.position(), now);
+        proposals.extend(self.changed_episodes(now));
         self.outbox.advance();
 
-        let rules = self.evaluator.active();
-        let is_fresh =
-            |(at, set): (Timestamp, Hash)| set == rules.set && (at..at.plus_millis(REPORT_EVERY_MS)).contains(&now);
-        if cases.is_empty() && doubtful.is_empty() && self.reported.is_some_and(is_fresh) {
+        if proposals.is_empty() && self.reported.is_some_and(|at| (at..at.plus_millis(REPORT_EVERY_MS)).contains(&now))
+        {
             return None;
         }
-        self.reported = Some((now, rules.set));
-        *self.context.rules.learning.lock() = self.episode_builder.learning();
-        self.note_health(now);
+        self.reported = Some(now);
+        *self.context.rules.learning.lock() = self.episodes.learning();
+        let load = self.episodes.load();
+        self.note_health(&load, now);
         Some(Detected {
-            rules: rules.clone(),
-            cases,
-            doubtful,
-            is_recalling: self.history.is_incomplete(),
-            until: self.upto,
-            overflow: self.episode_builder.overflowing(),
+            rules: self.active.book.clone(),
+            proposals,
+            progress: self.episodes.progress(self.upto),
+            is_upgrading: self.recall.is_upgrading(),
+            load,
         })
     }
 
-    fn note_health(&self, now: Timestamp) {
-        let active = self.evaluator.active();
-        let stragglers = &self.episode_builder.stragglers;
-        let failing = active.set_aside.iter().chain(stragglers.overflowed());
+    fn changed_episodes(&mut self, now: Timestamp) -> Vec<Proposal> {
+        let Detector { context, episodes, erased, watermarks, upto, .. } = self;
+        let replica = LocalReplica::new(context);
+        let newly_erased = erased.take_new(replica.control.erasures());
+        if !newly_erased.is_empty() {
+            episodes.erase(&newly_erased);
+        }
+        episodes.propose(&replica, now, *upto, || {
+            roster::build(&context.rows, *upto, watermarks);
+            watermarks.clone()
+        })
+    }
+
+    fn note_health(&self, load: &Load, now: Timestamp) {
+        let failing = self.active.set_aside.iter().chain(self.recall.overflowed()).chain(&load.impaired_rules);
         let mut troubles: Vec<_> = failing.map(|rule| (Trouble::Failing, rule.clone())).collect();
-        if stragglers.premature.is_some() {
+        if self.episodes.has_premature_counts() {
             let rules = "window rules, because a member's counts are over a day ahead of this node's clock";
             troubles.push((Trouble::Unknown, rules.to_owned()));
         }
@@ -221,7 +241,7 @@ impl Detector {
             let rules = format!("rules with a log source, because a message had more than {EVENTS_MAX} events");
             troubles.push((Trouble::Unknown, rules));
         }
-        if !active.rules.is_empty() && self.upto < now.minus(LAG_MAX) {
+        if !self.active.rules.is_empty() && self.upto < now.minus(LAG_MAX) {
             troubles.push((Trouble::Late, "all rules about events".to_owned()));
         }
         self.context.state.rule_health.note(Evaluator::Detection, troubles);
@@ -230,7 +250,7 @@ impl Detector {
     /// Applies changed rules.
     fn follow_rules(&mut self, now: Timestamp) {
         let active = self.rules.borrow().clone();
-        if (active.set != self.evaluator.active().set || self.episode_builder.stragglers.need_reload(now))
+        if (active.version() != self.active.version() || self.episodes.needs_reload(now))
             && self.outbox.is_empty()
             && let Err(error) = self.change_rules(active, now)
         {
@@ -239,21 +259,15 @@ impl Detector {
     }
 
     fn change_rules(&mut self, active: ActiveRules, now: Timestamp) -> Result<(), StoreError> {
-        let mut episode_builder =
-            EpisodeBuilder::new(self.context.log.node, active.clone(), now, self.context.window_bytes);
-        episode_builder.inherit_outages(&self.episode_builder);
-        self.findings = self.read_findings(&mut episode_builder, now)?;
-        episode_builder.inherit_backlogs(&mut self.episode_builder);
-        // A new member can receive the counts of a rule before the rule.
-        for rule in active.rules.iter().filter(|rule| self.episode_builder.rule(&rule.id).is_none()) {
-            self.history.request(&rule.id);
-        }
+        let mut episodes = new_episodes(&self.context, &active, now);
+        episodes.inherit_outages(&self.episodes);
+        self.findings = self.read_findings(&mut episodes, now)?;
         self.evaluator.finish(now, &mut self.outbox);
-        let log = self.context.log;
-        let next = self.evaluator.next();
         tracing::info!(rules = active.rules.len(), "these rules are in force");
-        self.evaluator = LogEvaluator::new(active.clone(), RuleSet::new(active.rules.clone()), log, next);
-        self.episode_builder = episode_builder;
+        self.evaluator = LogEvaluator::new(active.book.clone(), self.context.log, self.evaluator.next());
+        self.episodes = episodes;
+        self.active = active;
+        self.reported = None;
         Ok(())
     }
 
@@ -282,8 +296,9 @@ impl Detector {
                     self.seen = batch.local_seq - 1;
                     return tracing::error!(%error, "detection cannot read the log; retrying");
                 }
-                let received = received(&*store, BlockRef { log, seq: batch.seq }, now);
-                self.evaluator.take(batch, &self.context.members.name(&own.node), received, &mut self.outbox);
+                let received = sealed(&*store, BlockRef { log, seq: batch.seq }).unwrap_or(now);
+                let body = Body { log: own, seq: batch.seq, class: batch.class, records: &batch.records };
+                self.evaluator.take(&body, &self.context.members.name(&own.node), received, &mut self.outbox);
                 self.upto = self.upto.max(received.min(now));
             }
         }
@@ -296,23 +311,29 @@ impl Detector {
 
     /// Adds the findings of all nodes, as far as [`Detector::follow_log`] has come.
     fn follow_findings(&mut self, now: Timestamp) {
-        let Detector { context, episode_builder, history, findings, seen, .. } = self;
-        let control = context.members.snapshot();
-        let me = context.log.node;
-        let followed =
-            findings.follow(&*context.store, *seen, now, &mut |_, id, record| match read(id, record, &me, &control) {
-                Some(FindingsRecord::Finding(finding)) => episode_builder.add_finding(&finding, &control),
-                Some(FindingsRecord::Partial(partial)) => {
-                    episode_builder.add_partial(&partial, &control);
-                    episode_builder.note_arrival(&partial);
-                    if episode_builder.needs_history(&partial) {
-                        history.request(&partial.rule);
-                    }
-                }
-                Some(FindingsRecord::Cursor(_)) | None => {}
-            });
+        let Detector { context, episodes, recall, findings, seen, .. } = self;
+        let replica = LocalReplica::new(context);
+        let followed = findings.follow(&*context.store, *seen, now, &mut |_, id, record| {
+            let Some(record) = replica.read(id, record) else { return };
+            episodes.add(&record, &replica);
+            // A new member reads old counts, about which the others have long decided.
+            if let DetectionRecord::Partial(partial) = &record
+                && episodes.is_overdue(partial)
+                && replica.arrived(&id) >= Some(recent_since(now))
+            {
+                recall.add_overdue(partial);
+            }
+        });
         if let Err(error) = followed {
             tracing::error!(%error, "detection cannot read findings; retrying");
         }
     }
+}
+
+fn new_episodes(context: &AlertContext, active: &ActiveRules, now: Timestamp) -> Episodes {
+    let episodes = Episodes::new(context.log.node, active.book.clone(), now, context.window_bytes);
+    for (rule, why) in episodes.refused() {
+        tracing::warn!(rule, %why, "a correlation is not evaluated");
+    }
+    episodes
 }

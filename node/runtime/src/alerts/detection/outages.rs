@@ -20,18 +20,18 @@ const RESTARTS_MAX: usize = 16;
 
 /// The beginning of a round of detection.
 #[derive(Clone, Copy)]
-pub(super) struct RoundStart {
+pub(in crate::alerts) struct RoundStart {
     at: Timestamp,
     thread_cpu: Duration,
 }
 
 impl RoundStart {
-    pub(super) fn at(now: Timestamp) -> RoundStart {
+    pub(in crate::alerts) fn at(now: Timestamp) -> RoundStart {
         RoundStart { at: now, thread_cpu: cpu::of_this_thread() }
     }
 
     /// A round that is merely slow must not count, or costly rules would put off all absence rules for good.
-    fn follows_suspension(self, previous: RoundStart) -> bool {
+    pub(in crate::alerts) fn follows_suspension(self, previous: RoundStart) -> bool {
         let work = self.thread_cpu.saturating_sub(previous.thread_cpu);
         self.at >= previous.at.plus(work * SLOWDOWN_MAX + SUSPENDED_AFTER)
     }

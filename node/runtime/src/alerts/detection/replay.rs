@@ -4,15 +4,14 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::atomic::Ordering;
 
-use vigil_backend::{Absence, TailBatch};
+use vigil_backend::Absence;
 use vigil_crdt::{LogHead, StoreError};
 use vigil_model::{BlockRef, Class, EventId, LogId, Record, Timestamp};
-use vigil_respond::limits::INCIDENT_DAYS_MAX;
+use vigil_respond::limits::recent_since;
+use vigil_watch::{DetectionRecord, Episodes, OwnProgress};
 
-use super::Detector;
-use super::episodes::{EpisodeBuilder, FindingsRecord, read};
-use super::own_progress::OwnProgress;
-use crate::alerts::findings::received;
+use super::{Detector, Start};
+use crate::alerts::replica::LocalReplica;
 use crate::base::class_reader::{ClassReader, DAY_MS, sealed};
 use crate::crdt::signed_bodies::ColdReads;
 use crate::index::reader::{Body, Reading, Want};
@@ -22,41 +21,45 @@ const UNMARKED_MS_MAX: i64 = 15 * 60_000;
 
 impl Detector {
     /// Loads the findings from the log, then evaluates the events that the previous process left unprocessed.
-    pub(super) fn read_log(&mut self, now: Timestamp) -> Result<(), StoreError> {
-        let log = self.context.log;
-        let control = self.context.members.snapshot();
+    pub(super) fn read_log(&mut self, start: Start, now: Timestamp) -> Result<(), StoreError> {
+        let Detector { context, episodes, recall, .. } = self;
+        let log = context.log;
+        let replica = LocalReplica::new(context);
         // After a panic, this process has already written some findings; they must not be produced again.
-        let durable = self.context.shared.durable.load(Ordering::Acquire);
-        let from = self.episode_builder.reads_from(now).min(now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS));
+        let durable = context.shared.durable.load(Ordering::Acquire);
+        let relevant_from = if start == Start::Upgrade { Timestamp::MIN } else { episodes.reads_from(now) };
+        // The last cursor may be older than any finding that matters.
+        let from = episodes.reads_from(now).min(recent_since(now));
         let mut own = OwnProgress::default();
         // Block seq and local sequence number of each cursor in the current log.
         let mut cursors: Vec<(u64, u64)> = Vec::new();
-        // Whether the findings have reached the last day, whose historical incidents are still listed.
+        // Whether the findings have reached the last day. A backfill of that day may not be recorded yet.
         let mut is_recent = false;
-        let episode_builder = &mut self.episode_builder;
         let mut restore = |local_seq, id: EventId, record: &Record<'_>| {
             is_recent |= (now.plus_millis(-DAY_MS)..=now).contains(&record.time());
-            match read(id, record, &log.node, &control) {
-                Some(FindingsRecord::Finding(finding)) => episode_builder.replay_finding(&finding, &control, now),
-                Some(FindingsRecord::Partial(partial)) => {
-                    episode_builder.add_partial(&partial, &control);
-                    if is_recent {
-                        episode_builder.note_arrival(&partial);
+            let time = record.time();
+            let Some(record) = replica.read(id, record) else { return };
+            if is_recent || time >= relevant_from || matches!(record, DetectionRecord::Partial(_)) {
+                episodes.replay(&record, &replica, now);
+            }
+            match record {
+                DetectionRecord::Partial(partial) => {
+                    if is_recent && episodes.is_overdue(&partial) {
+                        recall.add_overdue(&partial);
                     }
                     if id.log.node == log.node {
                         own.add_partial(partial);
                     }
                 }
-                Some(FindingsRecord::Cursor(cursor)) if id.log.node == log.node => {
+                DetectionRecord::Cursor(cursor) if id.log.node == log.node => {
                     own.add_cursor(&cursor);
-                    if id.log == log {
-                        cursors.push((id.seq, local_seq));
-                    }
+                    cursors.extend((id.log == log).then_some((id.seq, local_seq)));
                 }
-                Some(FindingsRecord::Cursor(_)) | None => {}
+                DetectionRecord::Finding(_) | DetectionRecord::Cursor(_) => {}
             }
         };
-        self.findings = ClassReader::replay(Class::Findings, &*self.context.store, 1..=durable, from, &mut restore)?;
+        self.findings = ClassReader::replay(Class::Findings, &*context.store, 1..=durable, from, &mut restore)?;
+        drop(replica);
         let next = own.next(&log);
         let passed = cursors.into_iter().filter(|(seq, _)| *seq < next).map(|(_, local_seq)| local_seq);
         self.seen = passed.fold(self.seen, u64::max);
@@ -64,21 +67,18 @@ impl Detector {
     }
 
     /// Loads the findings that are relevant to these rules, and returns the reader of the later ones.
-    pub(super) fn read_findings(
-        &self,
-        episode_builder: &mut EpisodeBuilder,
-        now: Timestamp,
-    ) -> Result<ClassReader, StoreError> {
-        let control = self.context.members.snapshot();
-        let from = episode_builder.reads_from(now);
+    pub(super) fn read_findings(&self, episodes: &mut Episodes, now: Timestamp) -> Result<ClassReader, StoreError> {
+        let replica = LocalReplica::new(&self.context);
         let upto = self.seen.max(self.findings.position());
-        let me = self.context.log.node;
-        let mut restore = |_: u64, id: EventId, record: &Record<'_>| match read(id, record, &me, &control) {
-            Some(FindingsRecord::Finding(finding)) => episode_builder.replay_finding(&finding, &control, now),
-            Some(FindingsRecord::Partial(partial)) => episode_builder.add_partial(&partial, &control),
-            Some(FindingsRecord::Cursor(_)) | None => {}
-        };
-        ClassReader::replay(Class::Findings, &*self.context.store, 1..=upto, from, &mut restore)
+        ClassReader::replay(
+            Class::Findings,
+            &*self.context.store,
+            1..=upto,
+            episodes.reads_from(now),
+            &mut |_, id, record| {
+                replica.read(id, record).into_iter().for_each(|record| episodes.replay(&record, &replica, now));
+            },
+        )
     }
 
     /// Events ingested just before the previous process ended may not have been evaluated.
@@ -93,13 +93,13 @@ impl Detector {
             if next > head.seq {
                 continue;
             }
-            let counts = own.resume(head.log, next, &self.evaluator.active().rules);
+            let counts = own.resume(head.log, next, &self.active.rules);
             self.evaluator.switch_log(head.log, counts, next);
             self.evaluate_blocks(head.log, next..head.seq + 1, now)?;
             self.evaluator.finish(now, &mut self.outbox);
         }
         // After a panic, the current log is also partly evaluated.
-        let counts = own.resume(current, own.next(&current), &self.evaluator.active().rules);
+        let counts = own.resume(current, own.next(&current), &self.active.rules);
         self.evaluator.switch_log(current, counts, own.next(&current));
         Ok(())
     }
@@ -107,14 +107,13 @@ impl Detector {
     /// Returns the first block to evaluate of a log whose process ended before it wrote a cursor. Rules never apply to
     /// events from before they were enabled.
     fn first_without_cursor(&self, head: &LogHead, now: Timestamp) -> u64 {
-        let active = self.evaluator.active();
+        let active = &self.active;
         // Otherwise it may have had a cursor, which is deleted or too old to be read.
         let has_all_findings = head.dropped_seqs(Class::Findings).is_empty();
         let Some(enabled) = active.since.filter(|_| has_all_findings && !active.rules.is_empty()) else {
             return head.seq + 1;
         };
-        let oldest = now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS);
-        let from = enabled.max(oldest).max(head.sealed.time().plus_millis(-UNMARKED_MS_MAX));
+        let from = enabled.max(recent_since(now)).max(head.sealed.time().plus_millis(-UNMARKED_MS_MAX));
         let is_due = |seq: &u64| sealed(&*self.context.store, BlockRef { log: head.number, seq: *seq }) >= Some(from);
         (0..=head.seq).rev().take_while(is_due).last().unwrap_or(head.seq + 1)
     }
@@ -123,8 +122,8 @@ impl Detector {
     ///
     /// It waits neither for a holder to return nor for cold storage, because that would delay all other alerts.
     pub(super) fn evaluate_blocks(&mut self, log: LogId, seqs: Range<u64>, now: Timestamp) -> Result<(), StoreError> {
-        let Detector { context, evaluator, outbox, .. } = self;
-        if seqs.is_empty() || evaluator.active().rules.is_empty() {
+        let Detector { context, active, evaluator, outbox, .. } = self;
+        if seqs.is_empty() || active.rules.is_empty() {
             return Ok(());
         }
         let Some(number) = context.store.log_number(&log) else { return Ok(()) };
@@ -136,9 +135,9 @@ impl Detector {
             let following = (seq + 1..seqs.end).map(|seq| (log, seq));
             match reading.body((log, seq), following) {
                 Ok(Body::Records(records) | Body::Signed(_, records)) => {
-                    let batch = TailBatch { log, seq, class: Class::Logs, local_seq: 0, before: 0, records };
-                    let received = received(&*context.store, BlockRef { log: number, seq }, now);
-                    evaluator.take(&batch, &site, received, outbox);
+                    let body = vigil_watch::Body { log, seq, class: Class::Logs, records: &records };
+                    let received = sealed(&*context.store, BlockRef { log: number, seq }).unwrap_or(now);
+                    evaluator.take(&body, &site, received, outbox);
                 }
                 Ok(Body::None | Body::Absent(Absence::Expired | Absence::Erased)) => {}
                 Ok(Body::Absent(absence)) => {

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use vigil_index::Requester;
-use vigil_metrics::rules::{AtHand, Doubt, Doubts, Rule};
-use vigil_model::GroupKey;
+use vigil_lifecycle::Lack;
+use vigil_metrics::rules::{Absences, AtHand, Doubt, Doubts, Rule};
+use vigil_model::{GroupKey, Timestamp};
 use vigil_promql::{Absence, Distortion, LabelNames, Query, Series, Times, Value};
 
 use super::MetricRules;
-use super::absences::Absences;
+use super::absences::MissingSeries;
 use super::round::{Round, RuleError};
 use crate::base::limits::RULE_BACKFILL_STEPS_MAX;
 use crate::base::task::blocking;
@@ -24,34 +25,10 @@ pub(super) struct Withheld {
     pub(super) distortion: Option<Distortion>,
 }
 
-/// Since when a rule has lacked series.
-#[derive(Default)]
-pub(super) struct Lack {
-    since: Option<i64>,
-    /// When it last began to lack further ones.
-    grown_at: i64,
-    /// The number of reasons. Their texts may name a time.
-    reasons: usize,
-    /// The number of members behind them that are offline.
-    offline: usize,
-}
-
-impl Lack {
-    pub(super) fn note(&mut self, doubts: &Doubts, offline: usize, time: i64) {
-        let reasons = doubts.reasons().len();
-        // While a member was only behind, its samples still arrived, and may have raised an alert.
-        if reasons > self.reasons || offline > self.offline {
-            self.grown_at = time;
-        }
-        self.since = (reasons > 0).then(|| self.since.unwrap_or(time));
-        self.reasons = reasons;
-        self.offline = offline;
-    }
-
-    pub(super) fn distortion(&self, rule: &Rule, doubts: &Doubts, time: i64) -> Option<Distortion> {
-        self.since?;
-        Absence { lasted_ms: time - self.grown_at, of_selector: &|it| doubts.of_selector(it) }.distortion(&rule.expr)
-    }
+/// Returns how far off the results of a rule are that it computes from the data at hand.
+pub(super) fn distortion(rule: &Rule, doubts: &Doubts, lack: &Lack, at: Timestamp) -> Option<Distortion> {
+    let lasted_ms = lack.lasted(at)?.as_millis() as i64;
+    Absence { lasted_ms, of_selector: &|it| doubts.of_selector(it) }.distortion(&rule.expr)
 }
 
 /// What missing members mean for a query that belongs to no rule.
@@ -75,7 +52,7 @@ struct Reader<'a> {
 impl MetricRules {
     /// Returns `None` if no member is missing, or if it cannot tell which results are affected.
     pub(crate) async fn doubts_about(&self, query: Query, time: i64) -> Option<QueryDoubts> {
-        let missing = Arc::new(Absences::default().observe(self, time).await?);
+        let missing = Arc::new(MissingSeries::observe(&mut Absences::default(), self, time).await?);
         let is_left_to_others = missing.has_better_informed_peer();
         let supervisor = self.queries.memory.supervise(Requester::Rules);
         let _cancel = supervisor.stop_on_drop();
@@ -87,7 +64,7 @@ impl MetricRules {
             true,
             &mut doubts,
         );
-        Some(QueryDoubts { offline: missing.offline_behind(&doubts), doubts, is_left_to_others })
+        Some(QueryDoubts { offline: missing.absences.offline_behind(&doubts), doubts, is_left_to_others })
     }
 
     /// Adds the doubts about the series that a query reads and rules have left unwritten.
@@ -138,10 +115,11 @@ impl Round<'_> {
         doubts: &Doubts,
         lack: &Lack,
     ) -> Result<Option<AtHand>, RuleError> {
-        if lack.since.is_none_or(|since| self.time < since + WAIT_MS) || self.is_left_to_others() {
+        let at = self.instant();
+        if lack.began().is_none_or(|began| at < began.plus_millis(WAIT_MS)) || self.is_left_to_others() {
             return Ok(None);
         }
-        let lasted_ms = self.time - lack.grown_at;
+        let lasted_ms = lack.lasted(at).unwrap_or_default().as_millis() as i64;
         let part = Absence { lasted_ms, of_selector: &|it| doubts.of_selector(it) }.trusted_part(&rule.expr);
         let Some(part) = part else { return Ok(None) };
         let labels_of = |results: &[Series<Value>]| results.iter().map(|series| series.labels.clone()).collect();
@@ -150,8 +128,8 @@ impl Round<'_> {
         } else {
             labels_of(&self.group.results(self.query(part, Times::At(self.time)).await?.result, self.time)?)
         };
-        let is_fading = lack.distortion(rule, doubts, self.time).is_some_and(Distortion::is_fading);
-        Ok(Some(AtHand { trusted, since: lack.grown_at + self.group.offset_ms, is_fading }))
+        let is_fading = distortion(rule, doubts, lack, at).is_some_and(Distortion::is_fading);
+        Ok(lack.gap(is_fading).map(|gap| AtHand { trusted, gap }))
     }
 
     /// Keeps a recording rule's results in doubt in memory, as far back as other rules read them.

@@ -6,13 +6,12 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::sync::watch;
+use vigil_lifecycle::Lack;
 use vigil_metrics::Samples;
-use vigil_metrics::rules::{AlertTracker, Group, ORIGIN, Output};
+use vigil_metrics::rules::{Absences, AlertTracker, Group, ORIGIN, Output};
 use vigil_model::{GroupKey, NodeId};
 
 use super::MetricRules;
-use super::absences::Absences;
-use super::doubting::Lack;
 use super::round::Round;
 use crate::base::clock;
 

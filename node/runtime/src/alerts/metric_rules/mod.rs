@@ -20,7 +20,7 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use vigil_backend::{Boxed, MetricRuleBackend, MetricRuleGroup, Metrics, Status};
 use vigil_crdt::PlacedBlock;
-use vigil_metrics::rules::{Group, UnstoredSeries};
+use vigil_metrics::rules::{FormerIdentities, Group, UnstoredSeries};
 use vigil_model::{GroupKey, LogId, Timestamp};
 use vigil_node::Refusal;
 
@@ -53,6 +53,7 @@ pub(crate) struct MetricRules {
     withheld: Mutex<BTreeMap<GroupKey, Arc<Withheld>>>,
     /// What recording rules have made of the data at hand instead, for the rules that read them.
     unstored: Mutex<BTreeMap<GroupKey, Arc<UnstoredSeries>>>,
+    former: Mutex<FormerIdentities>,
     evaluations: AtomicU64,
     missed_rounds: AtomicU64,
 }
@@ -77,6 +78,7 @@ impl MetricRules {
             outcomes: Mutex::default(),
             withheld: Mutex::default(),
             unstored: Mutex::default(),
+            former: Mutex::default(),
             evaluations: AtomicU64::new(0),
             missed_rounds: AtomicU64::new(0),
         })

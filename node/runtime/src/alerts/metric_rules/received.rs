@@ -6,6 +6,7 @@ use vigil_crdt::PlacedBlock;
 use vigil_lifecycle::{Condition, Lifecycle, Timing};
 use vigil_model::{EventId, LogId, NodeId, Record, Timestamp};
 use vigil_node::Refusal;
+use vigil_respond::EndReason;
 use vigil_respond::alerts::{ALERT_NAME, AlertBook, AlertDetails, AlertKey, AlertReport, AlertSource, ReportedState};
 
 use super::reporter::Reporter;
@@ -82,7 +83,7 @@ fn report_of(
             match lifecycle.open() {
                 unchanged if unchanged == open && is_of_last => return None,
                 Some(_) => ReportedState::Recovering,
-                None => ReportedState::Resolved { ended },
+                None => ReportedState::Resolved { ended, reason: EndReason::Recovered },
             }
         }
         ends => {

@@ -11,9 +11,10 @@ use std::time::Instant;
 
 use vigil_backend::{MetricRuleHealth, PromqlFailure, requester};
 use vigil_index::Requester;
+use vigil_lifecycle::Shortage;
 use vigil_metrics::rules::{
-    ALERTS_FOR_STATE, Alerting, AnomalyQueries, Doubt, Doubts, Evaluation, Group, ORIGIN, RECEIPT, ResultError, Rule,
-    add_series,
+    ALERTS_FOR_STATE, Absences, Alerting, AnomalyQueries, Doubt, Doubts, Evaluation, Group, ORIGIN, RECEIPT,
+    ResultError, Rule, Standings, add_series,
 };
 use vigil_metrics::{Samples, span_series};
 use vigil_model::{GroupKey, Timestamp};
@@ -22,8 +23,8 @@ use vigil_promql::{Answer, Distortion, LabelSet, METRIC_NAME, Query, QueryResult
 use vigil_respond::alerts::{AlertKey, AlertSource};
 
 use super::MetricRules;
-use super::absences::{Absences, MissingSeries};
-use super::doubting::Withheld;
+use super::absences::MissingSeries;
+use super::doubting::{Withheld, distortion};
 use super::group::RuleState;
 use super::reporter::Findings;
 use super::status::Outcome;
@@ -86,7 +87,7 @@ impl<'a> Round<'a> {
     ) -> Round<'a> {
         let time = instant - group.offset_ms;
         // Before the queries, because the data can only grow meanwhile.
-        let missing = absences.observe(shared, time).await.map(Arc::new);
+        let missing = MissingSeries::observe(absences, shared, time).await.map(Arc::new);
         // A node that lacks whole series, as an edge node does, lacks their results even if no rule is in doubt.
         let is_complete = !missing.as_ref().is_some_and(|missing| missing.has_unseen());
         let mut round = Round {
@@ -107,6 +108,10 @@ impl<'a> Round<'a> {
             round.restored = round.look_up(ALERTS_FOR_STATE).await;
         }
         round
+    }
+
+    pub(super) fn instant(&self) -> Timestamp {
+        Timestamp::from_millis(self.instant)
     }
 
     pub(super) async fn evaluate(mut self, states: &mut BTreeMap<GroupKey, RuleState>) {
@@ -130,7 +135,7 @@ impl<'a> Round<'a> {
             // The series of alerts that are unknown are left out.
             let distortion = match rule.alerting {
                 Some(_) => Some(Distortion::INCOMPLETE),
-                None => state.lack.distortion(rule, &doubts, self.time),
+                None => distortion(rule, &doubts, &state.lack, self.instant()),
             };
             self.unwritten.push(Evaluated { rule, withheld: Withheld { doubts, distortion }, outcome });
         }
@@ -169,8 +174,9 @@ impl<'a> Round<'a> {
                 doubts.add(&doubt, distortion, &dependency, &rule.inherited_labels());
             }
         }
-        let offline = self.missing.as_ref().map_or(0, |missing| missing.offline_behind(doubts));
-        state.lack.note(doubts, offline, self.time);
+        let offline = self.missing.as_ref().map_or(0, |missing| missing.absences.offline_behind(doubts));
+        // The texts of the reasons may name a time.
+        state.lack.note(Shortage { causes: doubts.reasons().len(), offline }, self.instant());
         let results = group.results(answer.result, self.time)?;
         let series = if let Some(alerting) = &rule.alerting {
             self.alert(rule, alerting, state, &results, doubts).await?;
@@ -212,9 +218,12 @@ impl<'a> Round<'a> {
         let source = AlertSource::Rule(rule.identity);
         let at_hand = self.at_hand(rule, results, doubts, &state.lack).await?;
         let missing_members =
-            self.missing.as_ref().filter(|_| !rule.is_per_target()).and_then(|missing| missing.caveat());
+            self.missing.as_ref().filter(|_| !rule.is_per_target()).and_then(|missing| missing.absences.caveat());
         let is_starting = clock::now() < self.shared.started.plus_millis(STARTING_MS);
         let observations = if results.is_empty() { None } else { self.observations(rule).await };
+        let former = self.shared.former.lock().clone();
+        let identity = rule.identity;
+        let standings = reporter.with_book(move |book| Standings::of(identity, book, &former)).await?;
         let evaluation = Evaluation {
             observations: &observations.unwrap_or_default(),
             instant: self.instant,
@@ -222,15 +231,15 @@ impl<'a> Round<'a> {
             doubts,
             at_hand: at_hand.as_ref(),
             missing_members: missing_members.as_deref(),
-            reported: &reporter.standings(source).await?.into_iter().map(|(key, it)| (key.labels, it)).collect(),
+            reported: &standings.by_labels,
             restored: &self.restored,
             may_lack_series: is_starting || self.missing.as_ref().is_some_and(|missing| missing.has_unseen()),
         };
         // Expanding the templates of thousands of alerts takes a while.
         let changes = tokio::task::block_in_place(|| state.alerts.advance(rule, alerting, &evaluation))?;
 
-        let at = Timestamp::from_millis(self.instant);
-        let key = |labels| AlertKey::new(source, &self.group.file, &rule.name, labels);
+        let at = self.instant();
+        let key = |labels| standings.key(labels, || AlertKey::new(source, &self.group.file, &rule.name, labels));
         let changes = changes.into_iter().map(|(labels, change)| (key(labels), change)).collect();
         Ok(reporter.write(Findings { source, at, changes, unknown: state.alerts.unknown() }).await?)
     }

@@ -33,7 +33,9 @@ impl IncidentService {
                 "ask a full member",
             ));
         }
-        self.report_drill(name, labels, duration).await.map_err(|refusal| not_written(&refusal))
+        let id = self.report_drill(name, labels, duration).await.map_err(|refusal| not_written(&refusal))?;
+        self.wait_until(move |responder| responder.notifier.memory().case(&id).is_some()).await?;
+        Ok(id)
     }
 
     async fn report_drill(&self, name: &str, mut labels: Labels, duration: Duration) -> Result<IncidentId, Refusal> {

@@ -76,7 +76,7 @@ impl Responder {
             let message = "this link was sent to a contact method that is no longer in use";
             return Err(fail(FailureKind::Forbidden, "revoked_link", message, SIGN_IN));
         }
-        let incidents = self.notifier.memory().of_link(link, &settings.terms(), now);
+        let incidents = self.notifier.memory().of_link(link, now);
         if incidents.is_empty() {
             let hint = "try again shortly, or open the same path on another node";
             return Err(fail(FailureKind::NotFound, "unknown_incident", "this node does not know the incident", hint));

@@ -1,79 +1,66 @@
-//! Tells whether a node that has just started is still fetching what it has missed.
-//!
-//! A new or restored member gets one log after another. Meanwhile it sees hosts without their recent events, and
-//! incidents without their resolutions or their policies.
+//! Tells the notifier what this node may lack: after a start or a suspension, and while members are away.
 
 use std::time::{Duration, Instant};
 
 use vigil_model::{NodeId, Timestamp};
+use vigil_respond::registrar::BlindSpots;
+use vigil_watch::FirstSync;
 
 use super::Responder;
+use crate::alerts::detection::RoundStart;
 
-/// How long it must have been in step: its links have to open, and detection has to read what has arrived.
-const SETTLED_AFTER: Duration = Duration::from_secs(10);
-/// After this it acts on what it has, because the other members may be unable to notify.
-const LASTS_MAX: Duration = Duration::from_secs(5 * 60);
+/// After a suspension, the links need this long to show what the node has missed. Until then it does nothing.
+const RECONNECTS_WITHIN: Duration = Duration::from_secs(5);
 
-pub(super) struct FirstSync {
-    begun: Instant,
-    last_behind: Instant,
-    is_over: bool,
+pub(super) struct Syncing {
+    state: FirstSync,
+    /// When the process started or woke, by both clocks.
+    since: (Instant, Timestamp),
+    is_after_suspension: bool,
+    last_round: Option<RoundStart>,
 }
 
-impl FirstSync {
-    pub(super) fn new(now: Instant) -> FirstSync {
-        FirstSync { begun: now, last_behind: now, is_over: false }
-    }
-
-    /// Returns whether the node should leave earlier incidents to the members that it is fetching from.
-    fn update(&mut self, is_behind: bool, now: Instant) -> bool {
-        if is_behind {
-            self.last_behind = now;
+impl Syncing {
+    pub(super) fn new(now: Timestamp) -> Syncing {
+        Syncing {
+            state: FirstSync::default(),
+            since: (Instant::now(), now),
+            is_after_suspension: false,
+            last_round: None,
         }
-        self.is_over |= now >= self.last_behind + SETTLED_AFTER || now >= self.begun + LASTS_MAX;
-        is_behind && !self.is_over
     }
 }
 
 impl Responder {
     /// It runs before every decision, because days of findings can arrive between two rosters.
     pub(super) fn follow_first_sync(&mut self, now: Timestamp) {
-        if self.first_sync.is_over {
-            return;
-        }
-        let roster = self.current_roster(now);
-        let members = self.context.members.snapshot();
-        let snapshot = self.context.rows.snapshots.snapshot();
-        let linked = snapshot.peers.iter().filter(|(_, peer)| peer.view.link.is_some());
-        let linked: Vec<NodeId> = linked.map(|(node, _)| *node).collect();
-        // A new node may fetch from a member whose admission it has yet to read.
-        let has_unknown_peer = linked.iter().any(|node| members.member(node).is_none());
-        let is_behind = has_unknown_peer || (!linked.is_empty() && !roster.in_step);
+        let mut blind_spots = BlindSpots { absent: self.known_absences.members(), syncing_since: None };
+        if !self.syncing.state.is_over() {
+            let roster = self.current_roster(now);
+            let members = self.context.members.snapshot();
+            let snapshot = self.context.rows.snapshots.snapshot();
+            let linked = snapshot.peers.iter().filter(|(_, peer)| peer.view.link.is_some());
+            let linked: Vec<NodeId> = linked.map(|(node, _)| *node).collect();
+            // A new node may fetch from a member whose admission it has yet to read.
+            let has_unknown_peer = linked.iter().any(|node| members.member(node).is_none());
+            let is_behind = has_unknown_peer || (!linked.is_empty() && !roster.in_step);
 
-        let is_catching_up = self.first_sync.update(is_behind, Instant::now());
-        self.notifier.set_catching_up(is_catching_up, now);
-        let is_alone = roster.members.len() <= 1 && linked.is_empty();
-        self.known_absences.set_syncing(!self.first_sync.is_over && !is_alone);
-        if self.first_sync.is_over && !is_behind {
-            for node in linked.iter().filter(|node| roster.members.contains_key(node)) {
-                self.known_absences.forget_judged_without(node);
-            }
+            let (began, began_at) = self.syncing.since;
+            self.notifier.set_catching_up(self.syncing.state.update(is_behind, began.elapsed()), now);
+            let is_alone = roster.members.len() <= 1 && linked.is_empty();
+            blind_spots.syncing_since = (!self.syncing.state.is_over() && !is_alone).then_some(began_at);
         }
+        self.notifier.set_blind_spots(blind_spots, now);
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_the_first_lag_holds_a_node_back_and_not_for_ever() {
-        let start = Instant::now();
-        let mut sync = FirstSync::new(start);
-        assert!(!sync.update(false, start));
-        assert!(sync.update(true, start + SETTLED_AFTER));
-        assert!(!sync.update(false, start + 2 * SETTLED_AFTER));
-        assert!(!sync.update(true, start + 3 * SETTLED_AFTER));
-        assert!(!FirstSync::new(start).update(true, start + LASTS_MAX));
+    /// Whether the process has just woken from a suspension. The others may have done meanwhile what seems due here.
+    pub(super) fn has_just_woken(&mut self, now: Timestamp) -> bool {
+        let round = RoundStart::at(now);
+        let was_suspended = self.syncing.last_round.is_some_and(|previous| round.follows_suspension(previous));
+        if was_suspended && self.context.members.snapshot().full_members().count() > 1 {
+            self.syncing = Syncing { is_after_suspension: true, ..Syncing::new(now) };
+        }
+        self.syncing.last_round = Some(round);
+        self.syncing.is_after_suspension && self.syncing.since.0.elapsed() < RECONNECTS_WITHIN
     }
 }

@@ -9,12 +9,11 @@ use super::{IncidentService, Responder};
 use crate::base::clock;
 
 impl IncidentService {
-    /// Returns all incidents.
+    /// Returns the ongoing and the recent incidents.
     pub(crate) async fn sightings(&self) -> Result<Vec<Sighting>, ClusterFailure> {
         let read = |responder: &mut Responder| {
             let now = clock::now();
-            let settings = responder.notifier.settings();
-            let incidents = responder.notifier.memory().all(&settings.terms(), now);
+            let incidents = responder.notifier.memory().recent(now);
             incidents.iter().map(|incident| Sighting::of(incident, &responder.notifier, now)).collect()
         };
         self.call(read).await

@@ -3,6 +3,7 @@
 use vigil_model::Timestamp;
 use vigil_respond::{HandoverNotice, HandoverRecord, Outcome};
 use vigil_turns::Roster;
+use vigil_watch::Outbox as _;
 
 use super::{Call, Responder};
 use crate::base::clock;

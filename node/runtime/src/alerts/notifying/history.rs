@@ -64,11 +64,12 @@ fn past(responder: &Responder, incident: &Incident) -> PastIncident {
     };
     let case = &incident.case;
     let labels = case.labels.iter().filter(|(name, _)| !OWN_LABELS.contains(&name.as_str()));
+    let hosts = case.host_names().map(|host| format!("host={host}"));
     PastIncident {
         id: incident.id,
         rule: case.episode.rule.to_string(),
         title: case.episode.title.clone(),
-        subject: labels.map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(", "),
+        subject: labels.map(|(name, value)| format!("{name}={value}")).chain(hosts).collect::<Vec<_>>().join(", "),
         began: case.episode.from,
         pages: responder.notifier.memory().timeline(incident).iter().filter_map(page).collect(),
     }

@@ -90,8 +90,16 @@ impl IncidentService {
         written.map_err(|why| fail(FailureKind::Invalid, "bad_action", &why, "nothing was changed"))?;
         let receipt = self.admin.append(Class::Findings, records).await.map_err(|refusal| not_written(&refusal))?;
         let local_seq = receipt.local_seq;
+        self.wait_until(move |responder| responder.findings.position() >= local_seq).await
+    }
+
+    /// Waits for something that was just written to take effect, but not for long.
+    pub(super) async fn wait_until(
+        &self,
+        holds: impl Fn(&mut Responder) -> bool + Copy + Send + 'static,
+    ) -> Answer<()> {
         let attempts = Attempts::every(POLL_INTERVAL).within(APPLY_TIMEOUT);
-        while !self.call(move |responder| responder.findings.position() >= local_seq).await? {
+        while !self.call(holds).await? {
             if !attempts.another().await {
                 break;
             }
@@ -107,21 +115,19 @@ impl IncidentService {
         Ok(())
     }
 
-    async fn all(&self) -> Answer<Vec<IncidentStatus>> {
-        self.call(|responder| responses::incidents(&responder.notifier, clock::now())).await
-    }
-
     async fn all_silences(&self) -> Answer<Vec<SilenceStatus>> {
         self.call(|responder| responses::silences(&responder.notifier, clock::now())).await
     }
 
     async fn one(&self, id: &str) -> Answer<IncidentStatus> {
-        let all = self.all().await?;
-        let names = all.into_iter().flat_map(|incident| {
-            let names: Vec<String> = std::iter::once(&incident.id).chain(&incident.aliases).cloned().collect();
-            names.into_iter().map(move |name| (name, incident.clone()))
-        });
-        find_by_prefix("incident", id, names)
+        let prefix = id.to_owned();
+        let find = move |responder: &mut Responder| {
+            let cases = responder.notifier.memory().cases();
+            let names = cases.flat_map(|case| case.names().map(|name| (name.to_string(), case.episode.id)));
+            let id = find_by_prefix("incident", &prefix, names)?;
+            responses::incident(&responder.notifier, &id, clock::now()).ok_or_else(unavailable)
+        };
+        self.call(find).await?
     }
 
     fn retention_warning(&self, silence: &Silence) -> Option<String> {
@@ -182,7 +188,10 @@ impl AlertBackend for IncidentService {
         let service = self.clone();
         Box::pin(async move {
             let tests = tests(&filter.tests)?;
-            let read = |responder: &mut Responder| responses::incidents_with_cases(&responder.notifier, clock::now());
+            let read = |responder: &mut Responder| {
+                let now = clock::now();
+                responses::with_cases(&responder.notifier, responder.notifier.incidents(now), now)
+            };
             let all = service.call(read).await?.into_iter();
             // Here, slow regular expressions do not hold up the notifier's thread.
             let passes = |case: &Case| tests.iter().all(|test| case.shows(test));

@@ -70,10 +70,9 @@ impl MemberProblems {
         }
     }
 
-    /// Takes over the `open` incidents that this node reported about itself, perhaps before a restart. No other node
-    /// can end them.
-    pub(super) fn adopt_own(&mut self, open: &[(NodeId, MemberProblem)], me: &NodeId) {
-        self.noticed.extend(open.iter().filter(|(node, problem)| node == me && problem.is_self_reported()));
+    /// Takes over problems that this node has reported, perhaps before a restart. No other node may have noticed them.
+    pub(super) fn adopt(&mut self, own: impl Iterator<Item = (NodeId, MemberProblem)>) {
+        self.noticed.extend(own);
     }
 
     /// Returns those `open` incidents whose problem has been gone long enough. Only a node that noticed the problem can
@@ -198,7 +197,7 @@ mod tests {
     fn an_own_incident_from_before_a_restart_is_ended() {
         let mut member_problems = MemberProblems::default();
         let open = [(B, MemberProblem::Damaged), (NodeId([3; 32]), MemberProblem::Damaged)];
-        member_problems.adopt_own(&open, &B);
+        member_problems.adopt(open[..1].iter().copied());
         assert!(member_problems.ended(&open, &[], 0, Timestamp(0)).is_empty());
         assert_eq!(member_problems.ended(&open, &[], 0, Timestamp(0).plus_millis(GONE_MS)), open[..1]);
     }

@@ -104,7 +104,7 @@ impl Messenger {
     fn with_links(&self, notice: Notice, channel: String) -> Notice {
         let mut linked = notice.clone();
         let link = move |responder: &mut Responder| {
-            responder.add_runbooks(&mut linked);
+            responder.add_links(&mut linked);
             linked.acknowledge_url = responder.acknowledge_url(&linked, &channel);
             linked
         };

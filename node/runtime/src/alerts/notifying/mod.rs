@@ -1,10 +1,10 @@
 //! Holds the incidents, sends their notifications and answers requests about them.
 //!
-//! `vigil_respond` decides what happens to an incident and which node notifies. Cases come from the detection worker.
-//! Everything else (acknowledgements, silences, what other nodes have sent, problems of members) this worker reads from
-//! the log itself and writes through its own outbox, so that slow rules delay only new cases.
+//! `vigil_respond` decides what happens to an incident and which node notifies. The episodes of rules come from the
+//! detection worker. Everything else (incidents, acknowledgements, silences, what other nodes have sent, problems of
+//! members) this worker reads from the log itself and writes through its own outbox, so that slow rules delay only new
+//! incidents.
 
-mod alert_cases;
 mod callbacks;
 pub(crate) mod delivery;
 mod drills;
@@ -16,16 +16,15 @@ pub(super) mod full_peers;
 mod handovers;
 mod history;
 mod incident_service;
-mod known_absences;
-mod long_silences;
 mod member_problems;
 mod messenger;
 mod mutes;
+mod old_records;
 mod paging_service;
 mod queue;
 mod receipts;
 mod records;
-mod relabelling;
+mod registering;
 mod reports;
 mod responses;
 mod restricted;
@@ -42,29 +41,29 @@ use std::time::Duration;
 use vigil_backend::Change;
 use vigil_crdt::StoreError;
 use vigil_crdt::control::Erasures;
-use vigil_detect::Rule;
 use vigil_model::{Class, LogId, Timestamp};
-use vigil_respond::limits::{INCIDENT_DAYS_MAX, INCIDENTS_MAX};
-use vigil_respond::{Action, ActionKind, Case, Effect, Handovers, Input, Notice, Notifier};
+use vigil_respond::alerts::truncated;
+use vigil_respond::limits::NOTICE_LINE_BYTES_MAX;
+use vigil_respond::registrar::Proposal;
+use vigil_respond::{Action, ActionKind, Case, Effect, Entry, Handovers, Input, Notice, Notifier, Status};
+use vigil_watch::{EventReader, KnownAbsences, Load, Outbox as _, RuleBook};
 
-use self::first_sync::FirstSync;
+use self::first_sync::Syncing;
 pub(crate) use self::incident_service::IncidentService;
-use self::known_absences::KnownAbsences;
-use self::long_silences::LongSilences;
 use self::member_problems::MemberProblems;
+use self::old_records::OldRecords;
 pub(crate) use self::queue::{Call, CallQueue};
 use self::records::IncidentRecord;
 pub(crate) use self::restricted::action_for_site;
 use self::withheld::WithheldLog;
 pub(super) use self::workers::start;
 use super::context::AlertContext;
-use super::detection::Detected;
 use super::outbox::{BUSY, GATHER, Outbox};
 use super::overflow::Overflow;
-use super::rules::ActiveRules;
+use super::replica::LocalReplica;
 use crate::alerts::roster::{self, PeerWatermarks};
 use crate::base::authority::Authority;
-use crate::base::class_reader::{ClassReader, DAY_MS};
+use crate::base::class_reader::ClassReader;
 use crate::base::clock::{self, Instant};
 use crate::node::briefing::Held;
 
@@ -86,12 +85,10 @@ pub(crate) struct Responder {
     authority: Authority,
     /// The briefing whose actions the notifier has.
     briefed: Arc<Held>,
-    /// The rules that detection last reported, and the position of each among them by its id.
-    rules: ActiveRules,
-    rule_indexes: BTreeMap<String, usize>,
-    /// The memory use that detection last reported.
-    overflow: Overflow,
-    /// Whether detection has yet to report some incidents of the past.
+    /// The rules and the memory use that detection last reported.
+    rules: Arc<RuleBook>,
+    load: Load,
+    /// Whether detection has yet to propose some incidents of release 0.2.
     is_recalling: bool,
     /// The erasures whose values no label holds any more.
     erasures: Erasures,
@@ -101,9 +98,9 @@ pub(crate) struct Responder {
     roster_due: Instant,
     member_problems: MemberProblems,
     known_absences: KnownAbsences,
-    first_sync: FirstSync,
+    syncing: Syncing,
     cut_off_since: Option<Timestamp>,
-    long_silences: LongSilences,
+    old_records: OldRecords,
     withheld: WithheldLog,
     /// Logs of clones of this node that it has already reported.
     reported_clones: BTreeSet<LogId>,
@@ -115,8 +112,8 @@ pub(crate) struct Responder {
 }
 
 impl Responder {
-    /// Loads the actions, silences and reports from the log.
-    fn begin(context: AlertContext) -> Result<Responder, StoreError> {
+    /// Loads the incidents, actions, silences and reports from the log.
+    fn begin(context: AlertContext, mut old_records: OldRecords) -> Result<Responder, StoreError> {
         let now = clock::now();
         let durable = context.shared.durable.load(Ordering::Acquire);
         let (version, settings) = context.state.alerting.settings();
@@ -131,19 +128,18 @@ impl Responder {
             findings: ClassReader::new(Class::Findings),
             authority: Authority::new(context.members.clone()),
             briefed: Arc::default(),
-            rules: ActiveRules::default(),
-            rule_indexes: BTreeMap::new(),
-            overflow: Overflow::default(),
+            rules: Arc::default(),
+            load: Load::default(),
             is_recalling: false,
             erasures: Erasures::default(),
             watermarks: PeerWatermarks::new(),
             site_watermarks: PeerWatermarks::new(),
             roster_due: Instant::now(),
             member_problems: MemberProblems::default(),
-            known_absences: KnownAbsences::after_start(now),
+            known_absences: KnownAbsences::default(),
             cut_off_since: None,
-            first_sync: FirstSync::new(std::time::Instant::now()),
-            long_silences: LongSilences::new(&context.data_dir),
+            syncing: Syncing::new(now),
+            old_records: OldRecords::unread(&context.data_dir),
             withheld: WithheldLog::default(),
             reported_clones: BTreeSet::new(),
             settings: version,
@@ -151,18 +147,16 @@ impl Responder {
             broadcast_at: Timestamp::MIN,
             context,
         };
-        for action in responder.long_silences.load(&*store, durable, now)? {
-            if responder.authority.trusts(&action.record) {
-                responder.feed_notifier(Input::Action(action));
-            }
-        }
-        let from = now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS);
-        let findings = ClassReader::replay(Class::Findings, &*store, 1..=durable, from, &mut |_, id, record| {
+        responder.notifier.set_inventory(responder.context.state.assets.inventory(), now);
+        responder.findings = old_records.load(&*store, durable, now, &mut |id, record| {
             if let Some(record) = records::read_permitted(id, record, &mut responder.authority) {
                 responder.apply(record);
             }
         })?;
-        responder.findings = findings;
+        if old_records.is_upgrading() {
+            responder.notifier.begin_import(now);
+        }
+        responder.old_records = old_records;
         Ok(responder)
     }
 
@@ -173,7 +167,7 @@ impl Responder {
         }
         let until_roster = self.roster_due.saturating_duration_since(Instant::now());
         let broadcast = self.broadcast_state.as_ref().map(|_| self.broadcast_at.plus_millis(BROADCAST_EVERY_MS));
-        let deadlines = [self.notifier.wake_at(), broadcast].into_iter().flatten();
+        let deadlines = [self.notifier.wake_at(), self.notifier.register_at(), broadcast].into_iter().flatten();
         deadlines.map(clock::until).fold(until_roster, Duration::min).max(GATHER)
     }
 
@@ -182,6 +176,9 @@ impl Responder {
             Call::Run(run) => {
                 // A request must see what was written or configured before it.
                 self.catch_up();
+                if !self.has_just_woken(clock::now()) {
+                    self.register();
+                }
                 run(self);
             }
             Call::Outcome(id, outcome) => {
@@ -195,6 +192,9 @@ impl Responder {
         self.outbox.advance();
         self.catch_up();
         let now = clock::now();
+        if self.has_just_woken(now) {
+            return;
+        }
         self.follow_first_sync(now);
         if Instant::now() >= self.roster_due {
             let roster = self.current_roster(now);
@@ -209,8 +209,11 @@ impl Responder {
             self.note_overflow(now);
             self.report_member_problems(now);
             self.report_clone(now);
-            self.long_silences.write_if_due(self.notifier.memory().silences(), &self.findings, now);
+            let kept_for = self.context.retention.rules().classes.get(&Class::Findings).and_then(|rule| rule.age);
+            self.notifier.set_retention(kept_for, now);
+            self.keep_old_records(now);
         }
+        self.register();
         if self.notifier.wake_at().is_some_and(|at| at <= clock::now()) {
             self.feed_notifier(Input::Wake);
         }
@@ -257,9 +260,10 @@ impl Responder {
         let durable = self.context.shared.durable.load(Ordering::Acquire);
         let store = &*self.context.store;
         let now = clock::now();
-        let mut retried = self.long_silences.retry(store, now);
-        retried.retain(|action| self.authority.trusts(&action.record));
-        let mut found: Vec<_> = retried.into_iter().map(IncidentRecord::Action).collect();
+        let mut found = Vec::new();
+        self.old_records.retry(store, now, &mut |id, record| {
+            found.extend(records::read_permitted(id, record, &mut self.authority));
+        });
         let followed = self.findings.follow(store, durable, now, &mut |_, id, record| {
             found.extend(records::read_permitted(id, record, &mut self.authority));
         });
@@ -272,6 +276,12 @@ impl Responder {
     fn apply(&mut self, record: IncidentRecord) {
         let members = &self.context.members;
         let input = match record {
+            IncidentRecord::Entry(id, Entry::Labels(excerpt)) if self.discard_if_erased(id, &excerpt) => return,
+            IncidentRecord::Entry(id, entry) => Input::Entry(id, entry),
+            IncidentRecord::SiteLabels(id, excerpt) => {
+                self.discard_if_erased(id, &excerpt);
+                return;
+            }
             IncidentRecord::Action(action) => Input::Action(action),
             IncidentRecord::SiteDecision(decision) => {
                 self.context.state.incident_revision.fetch_add(1, Ordering::Relaxed);
@@ -280,73 +290,27 @@ impl Responder {
             IncidentRecord::Alert(report) => return self.context.state.book.lock().add(&report, clock::now()),
             IncidentRecord::Handover(record) => return self.handovers.apply(record, clock::now()),
             IncidentRecord::Fork { log, at, id } => {
-                Input::Report(Case::of_fork(&log, &members.name(&log.node), at, id))
+                return self.propose(Proposal::report(Case::of_fork(&log, &members.name(&log.node), at, id)));
             }
             IncidentRecord::MemberProblem { node, problem, since, at, id } => {
-                Input::Report(Case::of_trouble(problem, &node, &members.name(&node), at, id).lasting_since(since))
+                let case = Case::of_trouble(problem, &node, &members.name(&node), at, id).lasting_since(since);
+                return self.propose(Proposal::report(case));
             }
         };
         self.inform_notifier(input);
     }
 
-    fn take_report(&mut self, detected: Detected) {
-        // Detection may have read further than this worker. Another node's record that it has notified of these cases
-        // must be known before they are.
-        self.catch_up();
-        self.overflow = detected.overflow;
-        self.is_recalling = detected.is_recalling;
-        if detected.rules.set != self.rules.set {
-            self.change_rules(detected.rules);
-        }
-        for case in detected.doubtful {
-            if self.notifier.memory().has_incident_of(&case) {
-                self.take_case(case);
-            }
-        }
-        for case in detected.cases {
-            if self.notifier.memory().has_incident_of(&case) {
-                self.take_case(case);
-            } else if let Some(case) = self.known_absences.admit(case) {
-                self.take_case(case);
-            }
-        }
-        self.notifier.set_detected_until(detected.until);
-    }
-
-    fn take_case(&mut self, case: Case) {
-        let case = self.with_current_labels(case);
-        self.inform_notifier(Input::Case(case));
-    }
-
-    /// Takes over the rules, and ends the incidents of those that are no longer enabled.
-    fn change_rules(&mut self, rules: ActiveRules) {
-        self.rule_indexes = rules.rules.iter().enumerate().map(|(index, rule)| (rule.id.clone(), index)).collect();
-        self.rules = rules;
-        let stays = |case: &Case| case.is_reported() || case.alert.is_some() || self.rule(&case.episode.rule).is_some();
-        let known = self.notifier.memory().cases().filter(|case| !case.episode.withdrawn);
-        let removed: Vec<Case> = known.filter(|case| !stays(case)).map(|case| (**case).clone()).collect();
-        for mut case in removed {
-            case.episode.withdrawn = true;
-            self.inform_notifier(Input::Case(case));
-        }
-    }
-
-    fn rule(&self, id: &str) -> Option<&Rule> {
-        self.rule_indexes.get(id).map(|index| &self.rules.rules[*index])
-    }
-
     fn note_overflow(&self, now: Timestamp) {
         let incidents = self.notifier.memory();
-        let mut overflow = self.overflow.clone();
-        overflow.held.incidents = incidents.cases().len();
-        let quiet_before = now.plus_millis(-self.notifier.settings().resolve_after);
-        overflow.displaces_incidents =
-            incidents.cases().len() >= INCIDENTS_MAX && incidents.cases().all(|case| case.episode.to > quiet_before);
-        overflow.flooding_member = incidents.flooding_member().map(|node| self.context.members.name(&node));
-        self.context.state.overflow.note(overflow);
+        self.context.state.overflow.note(Overflow {
+            load: self.load.clone(),
+            incidents: incidents.cases().len(),
+            displaces_incidents: incidents.is_full(),
+            flooding_member: incidents.flooding_member(now).map(|node| self.context.members.name(&node)),
+        });
     }
 
-    /// Tells the notifier a case, report or action, without letting it send before it has all others.
+    /// Tells the notifier a record or the roster, without letting it send before it has all others.
     fn inform_notifier(&mut self, input: Input) {
         self.note_revisions(&input);
         self.notifier.apply(input, clock::now());
@@ -366,11 +330,14 @@ impl Responder {
         for effect in effects.drain(..) {
             match effect {
                 Effect::Append(action) => self.append(&action),
+                Effect::Record(entry) => self.outbox.push(entry.at(), |fields| entry.write(fields)),
                 Effect::Send { receiver, notice, .. } if fenced => {
                     tracing::debug!(incidents = ?notice.incidents, receiver, "not notifying: this node is fenced");
                 }
                 Effect::Send { receiver, first, id, mut notice } => {
-                    self.add_runbooks(&mut notice);
+                    self.add_links(&mut notice);
+                    notice.line = self.quoted_line(&notice);
+                    notice.members.iter_mut().for_each(|member| member.line = self.quoted_line(member));
                     notice.acknowledge_url = self.acknowledge_url(&notice, &receiver);
                     let courier = self.context.state.courier.clone();
                     let receivers = self.context.state.alerting.receivers();
@@ -381,19 +348,41 @@ impl Responder {
         self.effects = effects;
     }
 
-    /// Links the runbooks of the rules as they are now. An alert has brought its own.
-    fn add_runbooks(&self, notice: &mut Notice) {
+    /// Links the incident even without `alerts.url`, and the runbook of its rule as it is now. An alert has its own.
+    fn add_links(&self, notice: &mut Notice) {
         if notice.runbook.is_none() {
-            notice.runbook = self.rule(&notice.rule).and_then(|rule| rule.runbook.clone());
+            notice.runbook = self.rules.rule(&notice.rule).and_then(|rule| rule.runbook.clone());
         }
-        notice.members.iter_mut().for_each(|member| self.add_runbooks(member));
+        if let (None, Some(base), Some(incident)) =
+            (&notice.url, self.context.state.own_url.get(), notice.incidents.first())
+        {
+            notice.url = Some(if notice.is_bundle {
+                format!("{base}/incidents")
+            } else {
+                format!("{base}/incidents/{incident}")
+            });
+        }
+        notice.members.iter_mut().for_each(|member| self.add_links(member));
+    }
+
+    /// The line is read for each notification and never stored, so that erasing its event leaves nothing of it.
+    fn quoted_line(&self, notice: &Notice) -> Option<String> {
+        let is_wanted = self.notifier.settings().quote_lines.unwrap_or_else(|| self.context.quotes_lines_by_default());
+        // The evidence of an absence is what came before it.
+        let is_about_events = self.rules.rule(&notice.rule).is_some() && notice.count > 0;
+        if !is_wanted || !is_about_events || notice.status != Status::Firing || notice.is_bundle {
+            return None;
+        }
+        let events = self.notifier.memory().events_to_quote(notice.incidents.first()?);
+        let line = EventReader::new(&self.rules, &LocalReplica::new(&self.context)).line(&events)?;
+        Some(truncated(&line, NOTICE_LINE_BYTES_MAX).to_owned())
     }
 
     /// For live updates of pages. What they then ask is answered by this worker, and so after the input has been
     /// handled.
     fn note_revisions(&self, input: &Input) {
         let state = &self.context.state;
-        if matches!(input, Input::Case(_) | Input::Report(_) | Input::Action(_)) {
+        if matches!(input, Input::Entry(..) | Input::Action(_)) {
             state.incident_revision.fetch_add(1, Ordering::Relaxed);
         }
         if let Input::Action(recorded) = input
@@ -426,7 +415,7 @@ impl Responder {
             return;
         }
         self.broadcast_at = now;
-        let incidents = responses::incidents(&self.notifier, now).into_iter();
+        let incidents = responses::recent_incidents(&self.notifier, now).into_iter();
         let incidents = incidents.map(|incident| (incident.id.clone(), Change::Incident(Box::new(incident))));
         let silences = responses::silences(&self.notifier, now).into_iter();
         let silences = silences.map(|silence| (silence.id.clone(), Change::Silence(Box::new(silence))));

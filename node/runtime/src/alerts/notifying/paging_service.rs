@@ -10,14 +10,12 @@ use vigil_backend::{
     Boxed, ClusterFailure, ContactList, ContactMethod, ContactSummary, Contacts, DeliveryStatus, DrillStatus,
     FailureKind, PageCounts, PageReport, PagingBackend, RoutingProblem, RoutingStatus, fail,
 };
-use vigil_model::{Severity, Timestamp};
-use vigil_respond::limits::INCIDENT_DAYS_MAX;
+use vigil_model::{Class, Severity, Timestamp};
 use vigil_respond::people::{self, Method, Paged, Person, Tally, Workload, split_channel};
 use vigil_respond::routing::Routing;
 use vigil_respond::{Drill, Labels, TimelineEntry};
 
 use super::{IncidentService, Responder, drills, test_notification};
-use crate::base::class_reader::DAY_MS;
 use crate::base::clock;
 use crate::base::task::{blocking, flat};
 
@@ -154,7 +152,7 @@ fn report(responder: &Responder, period: &Range<Timestamp>, now: Timestamp) -> P
         let timeline = responder.notifier.memory().timeline(&incident);
         let actions = timeline.iter().filter_map(|entry| match entry {
             TimelineEntry::Done(recorded) => Some(&recorded.action),
-            TimelineEntry::Began(_) | TimelineEntry::LastEvidence(_) => None,
+            TimelineEntry::Began(_) | TimelineEntry::LastEvidence(_) | TimelineEntry::Ended(_) => None,
         });
         workload.add_incident(&actions.collect::<Vec<_>>(), period);
     }
@@ -178,20 +176,16 @@ fn report(responder: &Responder, period: &Range<Timestamp>, now: Timestamp) -> P
 }
 
 pub(super) fn report_warnings(responder: &Responder, period: &Range<Timestamp>, now: Timestamp) -> Vec<String> {
-    /// The caller has computed "30 days ago" a moment before `now`.
-    const SLACK_MS: i64 = 60_000;
     let mut warnings = Vec::new();
-    if period.start < now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS - SLACK_MS) {
-        warnings.push(format!("incidents and pages older than {INCIDENT_DAYS_MAX} days are not counted"));
+    let kept_for = responder.context.retention.rules().classes.get(&Class::Findings).and_then(|rule| rule.age);
+    if let Some(oldest) = kept_for.map(|age| now.minus(age)).filter(|oldest| period.start < *oldest) {
+        warnings.push(format!("incidents and pages before {oldest} have expired, and are not counted"));
     }
-    let memory = responder.notifier.memory();
     if responder.is_recalling {
-        warnings.push("this node is still reading its older incidents, and some are not counted yet".to_owned());
-    } else if memory.is_full() {
-        warnings.push("the oldest incidents or actions no longer fit into memory, and are not counted".to_owned());
-    } else if memory.lacks_notified_incident(period) {
-        let unknown = "some pages are not counted, because this node does not know their incidents";
-        warnings.push(format!("{unknown}; their rules may have been changed or deactivated"));
+        warnings.push("this node is still recording its older incidents, and some are not counted yet".to_owned());
+    } else if let Some(until) = responder.notifier.memory().incomplete_until().filter(|until| period.start <= *until) {
+        warnings
+            .push(format!("some incidents or actions before {until} no longer fit into memory, and are not counted"));
     }
     for member in responder.context.rows.missing(None).into_iter().filter(vigil_backend::Missing::is_offline) {
         warnings.push(format!("{} is unreachable, so its latest pages are not counted", member.node));

@@ -2,7 +2,7 @@
 
 use vigil_model::{EventId, LogId, NodeId, Record, Timestamp};
 use vigil_respond::alerts::{AlertReport, AlertSource};
-use vigil_respond::{Action, ActionKind, HandoverRecord, MemberProblem, Recorded};
+use vigil_respond::{Action, ActionKind, Entry, Excerpt, HandoverRecord, MemberProblem, Recorded};
 
 use super::member_problems;
 use crate::alerts::fork_alerts::forked;
@@ -10,6 +10,10 @@ use crate::alerts::metric_rules::received::origin_of_site;
 use crate::base::authority::Authority;
 
 pub(super) enum IncidentRecord {
+    /// A record of an incident.
+    Entry(EventId, Entry),
+    /// Labels that a restricted member has recorded. They count for nothing, but must go with their event.
+    SiteLabels(EventId, Box<Excerpt>),
     /// An action on an incident or a silence.
     Action(Recorded),
     /// A decision of a restricted member, which counts only for the incidents of its site.
@@ -30,10 +34,11 @@ pub(super) fn read_permitted(id: EventId, record: &Record<'_>, authority: &mut A
     if authority.trusts(&id) { Some(record) } else { of_restricted(record, id.log.node) }
 }
 
-/// Lists all that a restricted member may say. Silences, notifications, steps of escalations and the verdicts of metric
+/// Lists all that a restricted member may say. Incidents, silences, notifications, steps of escalations and the verdicts of metric
 /// rules are not among it: each could keep another site's incident from being notified.
 fn of_restricted(record: IncidentRecord, author: NodeId) -> Option<IncidentRecord> {
     match record {
+        IncidentRecord::Entry(id, Entry::Labels(excerpt)) => Some(IncidentRecord::SiteLabels(id, excerpt)),
         IncidentRecord::Action(recorded) if matches!(recorded.action.kind, ActionKind::Incident(..)) => {
             Some(IncidentRecord::SiteDecision(recorded))
         }
@@ -53,8 +58,11 @@ pub(super) fn is_alert_of_site(rule: &str, site: NodeId) -> bool {
 }
 
 /// Returns `None` if the record is of another kind or malformed: the bytes are untrusted.
-pub(super) fn read(id: EventId, record: &Record<'_>) -> Option<IncidentRecord> {
+fn read(id: EventId, record: &Record<'_>) -> Option<IncidentRecord> {
     let at = record.time();
+    if let Some(entry) = Entry::read(record) {
+        return Some(IncidentRecord::Entry(id, entry));
+    }
     if let Some(log) = forked(record) {
         return Some(IncidentRecord::Fork { log, at, id });
     }
@@ -88,7 +96,12 @@ mod tests {
         let problem = |node, problem| IncidentRecord::MemberProblem { node, problem, since: at, at, id };
         let ended = |source, origin: &str| {
             let key = AlertKey::new(source, origin, "Down", GroupKey::default());
-            IncidentRecord::Alert(AlertReport { key, since: at, at, state: ReportedState::Resolved { ended: at } })
+            IncidentRecord::Alert(AlertReport {
+                key,
+                since: at,
+                at,
+                state: ReportedState::Resolved { ended: at, reason: Default::default() },
+            })
         };
         let kind = ActionKind::ExpireSilence(SilenceId::default());
         let action = Action { at, by: String::new(), note: String::new(), kind };

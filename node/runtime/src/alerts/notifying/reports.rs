@@ -3,6 +3,8 @@
 use vigil_model::{IncidentId, NodeId, Timestamp};
 use vigil_respond::{ActionKind, Case, Decision, MemberProblem, State};
 
+use vigil_watch::Outbox as _;
+
 use super::{Responder, member_problems};
 
 impl Responder {
@@ -60,7 +62,13 @@ impl Responder {
                 }
             });
         }
-        self.member_problems.adopt_own(&of, &me);
+        let is_own = |(id, (node, problem)): &&(IncidentId, (NodeId, MemberProblem))| {
+            let is_reporter =
+                cases.case(id).is_some_and(|case| case.episode.evidence.iter().any(|it| it.log.node == me));
+            let is_back = *problem == MemberProblem::Offline && context.rows.is_reachable(node);
+            (*node == me && problem.is_self_reported()) || (is_reporter && is_back)
+        };
+        self.member_problems.adopt(open.iter().filter(is_own).map(|(_, problem)| *problem));
         let ended = self.member_problems.ended(&of, &found, index, now);
         for (id, _) in open.iter().filter(|(_, problem)| ended.contains(problem)) {
             let kind = ActionKind::Incident(*id, Decision::Resolve);
@@ -69,7 +77,7 @@ impl Responder {
         }
     }
 
-    /// Notes the members whose absence is known, and opens the incidents that have waited for one in vain.
+    /// Notes the members whose absence is known.
     fn follow_absences(&mut self, open: &[(IncidentId, (NodeId, MemberProblem))], now: Timestamp) {
         let members = self.context.members.snapshot();
         let me = self.context.log.node;
@@ -85,11 +93,7 @@ impl Responder {
         let offline = open.iter().filter(|(_, (node, problem))| *problem == MemberProblem::Offline && is_away(node));
         let known = offline.filter(|(id, _)| is_cut_off || is_acknowledged(id));
         let absent: Vec<NodeId> = known.map(|(_, (node, _))| *node).collect();
-        for case in self.known_absences.update(&absent, is_cut_off, now) {
-            if self.rule(&case.episode.rule).is_some() {
-                self.take_case(case);
-            }
-        }
+        self.known_absences.update(&absent, is_cut_off, now);
     }
 
     /// Reports a clone of this node immediately: the signed block also proves to the clone that this process is
@@ -113,6 +117,7 @@ impl Responder {
         };
         let is_open =
             |id: &IncidentId| self.notifier.incident(id, now).is_some_and(|(incident, _)| !incident.state.is_over());
-        self.notifier.memory().cases().filter_map(|case| about(case)).filter(|(id, _)| is_open(id)).collect()
+        let unended = self.notifier.memory().cases().filter(|case| case.ending.end().is_none());
+        unended.filter_map(|case| about(case)).filter(|(id, _)| is_open(id)).collect()
     }
 }

@@ -12,7 +12,7 @@ use vigil_model::tree::Content;
 use vigil_model::{IncidentId, SilenceId, Timestamp};
 use vigil_respond::alerts::AlertDetails;
 use vigil_respond::{
-    Action, ActionKind, Case, Decision, Destination, Ending, Incident, Labels, Mute, Notifier, Reach, Recorded,
+    Action, ActionKind, Case, Decision, Destination, End, Ending, Incident, Labels, Mute, Notifier, Reach, Recorded,
     Settings, SilenceState, State, TimelineEntry,
 };
 
@@ -22,14 +22,26 @@ use crate::base::cluster::members::Members;
 /// Other incidents that a notification in a timeline names.
 const GROUPED_MAX: usize = 20;
 
-/// Returns all incidents, most recently changed first.
-pub(super) fn incidents(notifier: &Notifier, now: Timestamp) -> Vec<IncidentStatus> {
-    incidents_with_cases(notifier, now).into_iter().map(|(_, status)| status).collect()
+/// Returns the ongoing and the recent incidents, most recently changed first.
+pub(super) fn recent_incidents(notifier: &Notifier, now: Timestamp) -> Vec<IncidentStatus> {
+    with_cases(notifier, notifier.recent_incidents(now), now).into_iter().map(|(_, status)| status).collect()
 }
 
-/// Like [`incidents`], each with its case.
-pub(super) fn incidents_with_cases(notifier: &Notifier, now: Timestamp) -> Vec<(Arc<Case>, IncidentStatus)> {
-    let mut all = notifier.incidents(now);
+/// Returns one incident, by its id or an alias.
+pub(super) fn incident(notifier: &Notifier, id: &IncidentId, now: Timestamp) -> Option<IncidentStatus> {
+    let (incident, _) = notifier.incident(id, now)?;
+    let mut all = notifier.recent_incidents(now);
+    all.push(incident.clone());
+    let inhibitor = notifier.inhibited(&all).pop().flatten();
+    Some(status(notifier, &incident, inhibitor, now))
+}
+
+/// Returns the status of each of these incidents with its case, most recently changed first.
+pub(super) fn with_cases(
+    notifier: &Notifier,
+    mut all: Vec<Incident>,
+    now: Timestamp,
+) -> Vec<(Arc<Case>, IncidentStatus)> {
     all.sort_by_key(|incident| (std::cmp::Reverse(incident.changed), incident.id));
     let inhibited = notifier.inhibited(&all);
     all.iter()
@@ -46,7 +58,7 @@ pub(super) fn with_timeline(
     now: Timestamp,
 ) -> Option<IncidentStory> {
     let (incident, moments) = notifier.incident(id, now)?;
-    let shown = incidents(notifier, now).into_iter().find(|shown| shown.id == incident.id.to_string())?;
+    let shown = self::incident(notifier, id, now)?;
     let settings = notifier.settings();
     // By notification, channel and sender; the last one stays.
     let failures = notifier.memory().failures();
@@ -134,8 +146,10 @@ pub(super) fn status(
         description: incident.case.description.clone(),
         severity: episode.severity.into(),
         state: incident.state.name().into(),
+        reason: incident.end_reason().map(|reason| reason.name().into()),
         phase: incident.phase().map(|phase| phase.name().into()),
         labels: labels.clone(),
+        hosts: incident.case.host_names().map(str::to_owned).collect(),
         from: episode.from.to_string(),
         to: episode.to.to_string(),
         changed: incident.changed.to_string(),
@@ -174,6 +188,9 @@ fn timeline_entry(moment: &TimelineEntry, members: &Members, settings: &Settings
     match moment {
         TimelineEntry::Began(at) => Some(plain(at, TimelineEvent::Began)),
         TimelineEntry::LastEvidence(at) => Some(plain(at, TimelineEvent::Evidence)),
+        TimelineEntry::Ended(End { at, reason }) => {
+            Some(TimelineEntryStatus { about: reason.phrase(), ..plain(at, TimelineEvent::Ended) })
+        }
         TimelineEntry::Done(recorded) => action_entry(recorded, members, settings),
     }
 }

@@ -7,7 +7,7 @@ use vigil_crdt::LogStore;
 use vigil_model::{BlockRef, Class, EventId, NodeId, RecordBuilder, Records, Timestamp};
 use vigil_respond::{Action, ActionKind, Input, Recorded, SiteIncidents};
 
-use super::{IncidentService, Responder, long_silences};
+use super::{IncidentService, Responder};
 use crate::base::clock;
 use crate::node::briefing::Contents;
 
@@ -37,7 +37,7 @@ impl Responder {
         let SiteIncidents { own, mut actions } = incidents.of_site(site, now.plus_millis(-2 * settings.resolve_after));
         for (_, state) in incidents.silences().iter() {
             if state.made.as_ref().is_none_or(|(_, silence)| silence.until > now) {
-                actions.extend(long_silences::records(state));
+                actions.extend(state.records().map(|(_, record)| record));
             }
         }
         let caught_up_at = context.rows.snapshots.snapshot().freshness.caught_up_at(&site, Class::Findings, now);

@@ -1,13 +1,14 @@
 //! Ranks hosts, users and other entities by the combined risk of the incidents about them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_assets::Criticality;
 use vigil_backend::{RiskPart, RiskReasons, RiskStatus};
 use vigil_detect::Confidence;
 use vigil_detect::risk::{Factors, Risk};
 use vigil_model::{Severity, Timestamp};
-use vigil_respond::{Incident, OWN_LABELS, State};
+use vigil_respond::limits::recent_since;
+use vigil_respond::{EndReason, Incident, OWN_LABELS};
 
 use super::Responder;
 use crate::alerts::assets::shown_affected;
@@ -18,13 +19,13 @@ const PARTS_MAX: usize = 5;
 /// A label and its value: `host`, `web1`.
 type Entity<'i> = (&'i str, &'i str);
 
-/// Returns all entities that have incidents, highest risk first. Actions on incidents have no influence, so nodes with
+/// Returns all entities that have had incidents in the last 30 days, highest risk first. Actions on incidents have no influence, so nodes with
 /// the same findings and assets agree.
 pub(super) fn risks(responder: &Responder, now: Timestamp) -> Vec<RiskStatus> {
-    let incidents = responder.notifier.incidents(now);
+    let incidents = responder.notifier.memory().active_since(recent_since(now), now);
     let mut about: BTreeMap<Entity<'_>, Vec<&Incident>> = BTreeMap::new();
-    for incident in incidents.iter().filter(|incident| incident.state != State::Withdrawn) {
-        entities(incident).for_each(|entity| about.entry(entity).or_default().push(incident));
+    for incident in incidents.iter().filter(|incident| counts(incident, responder)) {
+        entities(incident).into_iter().for_each(|entity| about.entry(entity).or_default().push(incident));
     }
     let mut risks: Vec<RiskStatus> =
         about.into_iter().map(|(entity, incidents)| status(entity, &incidents, responder)).collect();
@@ -32,16 +33,20 @@ pub(super) fn risks(responder: &Responder, now: Timestamp) -> Vec<RiskStatus> {
     risks
 }
 
-/// Returns the labels that come from events. Incidents that a node reports by itself have none, nor have alerts.
-fn entities(incident: &Incident) -> impl Iterator<Item = Entity<'_>> {
-    let case = &incident.case;
-    let labels = if case.is_reported() || case.alert.is_some() { None } else { Some(&case.labels) };
-    let labels = labels.into_iter().flatten();
-    labels.map(|(name, value)| (name.as_str(), value.as_str())).filter(|(name, _)| !OWN_LABELS.contains(name))
+/// Whether a rule about events has raised it, and still would.
+fn counts(incident: &Incident, responder: &Responder) -> bool {
+    let is_in_force = incident.case.is_of_log_rule() && responder.rules.rule(&incident.case.episode.rule).is_some();
+    is_in_force && incident.end_reason() != Some(EndReason::RuleChanged)
+}
+
+/// Returns the labels that come from events.
+fn entities(incident: &Incident) -> BTreeSet<Entity<'_>> {
+    let labels = incident.case.labels_by_host().flatten();
+    labels.map(|(name, value)| (name.as_str(), value.as_str())).filter(|(name, _)| !OWN_LABELS.contains(name)).collect()
 }
 
 fn status((label, value): Entity<'_>, incidents: &[&Incident], responder: &Responder) -> RiskStatus {
-    let rule = |incident: &Incident| responder.rule(&incident.case.episode.rule);
+    let rule = |incident: &Incident| responder.rules.rule(&incident.case.episode.rule);
     let confidence = |incident: &Incident| rule(incident).and_then(|rule| rule.confidence);
     let risk = Risk::of(incidents.iter().map(|incident| Factors {
         severity: incident.case.episode.severity,

@@ -1,5 +1,5 @@
 //! The workers of notification and detection. If either fails, both start again from the log, because detection
-//! reports each case only once.
+//! proposes each episode only once.
 
 use std::panic::resume_unwind;
 use std::sync::Arc;
@@ -13,10 +13,10 @@ use vigil_crdt::StoreError;
 use vigil_model::Backoff;
 
 use super::Responder;
+use super::old_records::OldRecords;
 use crate::alerts::context::AlertContext;
-use crate::alerts::detection::{Detected, Detector};
+use crate::alerts::detection::{Detected, Detector, Start};
 use crate::alerts::outbox::GATHER;
-use crate::base::clock;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{BlockingWorker, Latch, Next, Outcome, Plan, Signal, run_blocking};
 
@@ -146,16 +146,16 @@ impl Notification {
         self.detection.stop();
         let context = &self.context;
         let (sender, reports) = bounded(REPORT_QUEUE);
+        let old_records = OldRecords::new(&context.data_dir, &*context.store, context.log);
+        let start = if old_records.is_upgrading() { Start::Upgrade } else { Start::Usual };
         let (responder, detector) = std::thread::scope(|scope| {
-            let detector = scope.spawn(|| Detector::begin(context.clone(), sender));
-            (Responder::begin(context.clone()), detector.join())
+            let detector = scope.spawn(|| Detector::begin(context.clone(), start, sender));
+            (Responder::begin(context.clone(), old_records), detector.join())
         });
         let mut responder = responder?;
         let mut detector = detector.unwrap_or_else(|panic| resume_unwind(panic))?;
-        // Until the first report, incidents are missing: nothing may be answered or sent.
+        // Until the first report, the rules are unknown: nothing may be recorded or sent.
         detector.round();
-        // The first report has the silences that an absent member explains, too.
-        responder.follow_first_sync(clock::now());
         reports.try_iter().for_each(|first| responder.take_report(first));
         *self.detection.detector.lock() = Some(detector);
         self.detection.started.raise();

@@ -17,10 +17,10 @@ use vigil_promql::METRIC_NAME;
 use vigil_query::{FieldTest, Filter, Permission, Query, TimeRange};
 
 use super::Rules;
-use crate::alerts::forwarded;
 use crate::base::clock;
 use crate::index::promql::Promql;
 use crate::index::search::queries::Queries;
+use vigil_watch::forwarded;
 
 /// The newest events among whose fields a misspelt one is looked for.
 const SAMPLE_EVENTS: usize = 200;
@@ -55,7 +55,7 @@ impl DataCheck {
 
     /// Returns the newest matching events; `None` if the search is incomplete.
     async fn newest(&self, filter: Filter, limit: usize) -> Option<Vec<Row>> {
-        let query = Query { time: TimeRange::ALL, filter, pipes: Vec::new() };
+        let query = Query { time: TimeRange::ALL, filter, pipes: Vec::new() }.with_common_fields();
         let request = QueryRequest {
             permitted: Permission::everything().allow(query, Class::Logs).ok()?,
             limit,

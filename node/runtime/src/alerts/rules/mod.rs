@@ -116,7 +116,7 @@ impl Rules {
             *cached = Arc::new(cached.next(documents));
         }
         let has_changed = self.active.send_if_modified(|known| {
-            let changed = whole && known.set != cached.active.set;
+            let changed = whole && known.version() != cached.active.version();
             if changed {
                 known.clone_from(&cached.active);
             }

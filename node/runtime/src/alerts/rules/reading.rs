@@ -16,6 +16,8 @@ use crate::node::documents::crash_guard;
 pub struct ReadRules {
     /// The rules for events.
     pub rules: Vec<Rule>,
+    /// The name of the text that each of those is in, by its id.
+    pub texts_by_rule: BTreeMap<String, String>,
     /// The rules for metrics.
     pub groups: Vec<Arc<Group>>,
     pub refused: Vec<Refused>,
@@ -47,8 +49,9 @@ fn read_each<'t>(
     }
     let metric_files = reader.take_metric_files();
     let warnings = reader.warnings().to_vec();
+    let texts_by_rule = reader.texts_by_rule();
     let (rules, refused) = reader.finish();
-    let mut all = ReadRules { rules, groups: Vec::new(), refused, warnings, load: 0.0 };
+    let mut all = ReadRules { rules, texts_by_rule, groups: Vec::new(), refused, warnings, load: 0.0 };
     let mut bytes = 0;
     for file in metric_files {
         perform("metric-rule", &file.name, &mut || {

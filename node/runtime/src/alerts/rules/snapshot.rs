@@ -7,6 +7,7 @@ use vigil_detect::{Heading, Refused, Rule};
 use vigil_metrics::rules::Group;
 use vigil_model::tree::Place;
 use vigil_model::{Hash, Timestamp};
+use vigil_watch::{Activation, RuleBook};
 
 use super::newer_durations::has_newer_duration;
 use super::reading::{ReadRules, read_stored_rules};
@@ -26,14 +27,21 @@ pub(crate) struct ActiveRules {
     pub(crate) set: Hash,
     /// When the last of them was enabled.
     pub(crate) since: Option<Timestamp>,
-    /// When each was, by its name.
-    pub(crate) activated: Arc<BTreeMap<String, Timestamp>>,
+    /// The rules for events, with what their incidents depend on.
+    pub(crate) book: Arc<RuleBook>,
     /// The name of a rule with a duration that earlier releases cannot read.
     pub(crate) with_newer_duration: Option<String>,
     /// The names of those that this node cannot read, and does not run.
     pub(crate) set_aside: Arc<[String]>,
     /// See [`ReadRules::load`].
     pub(super) load: f64,
+}
+
+impl ActiveRules {
+    /// Returns what tells two states apart. A rule may have been deactivated and activated again in between.
+    pub(crate) fn version(&self) -> (Hash, u64) {
+        (self.set, self.book.watched.generation)
+    }
 }
 
 /// One rule document.
@@ -94,7 +102,7 @@ impl RulesSnapshot {
         };
         let entries: BTreeMap<String, Arc<Entry>> = documents.iter().map(entry).collect();
         let set = set(&entries);
-        let (active, problems) = match set == self.active.set {
+        let (active, problems) = match (set, generation(&entries)) == self.active.version() {
             true => (self.active.clone(), self.problems.clone()),
             false => read(&entries, set),
         };
@@ -113,11 +121,15 @@ fn set(entries: &BTreeMap<String, Arc<Entry>>) -> Hash {
     if bytes.is_empty() { Hash::ZERO } else { Hash::of(SET_DOMAIN, &bytes) }
 }
 
+fn generation(entries: &BTreeMap<String, Arc<Entry>>) -> u64 {
+    entries.values().map(|entry| entry.latest.choices).sum()
+}
+
 /// Parses all texts together, because a correlation refers to rules in other texts.
 fn read(entries: &BTreeMap<String, Arc<Entry>>, set: Hash) -> (ActiveRules, Arc<BTreeMap<String, Vec<Refused>>>) {
     let texts: BTreeMap<&str, &str> =
         entries.iter().filter_map(|(name, entry)| Some((name.as_str(), entry.active_text()?))).collect();
-    let ReadRules { rules, groups, mut refused, load, .. } = read_stored_rules(&texts);
+    let ReadRules { rules, groups, mut refused, load, texts_by_rule, .. } = read_stored_rules(&texts);
     if texts.values().any(|text| is_set_aside(text)) {
         // One has just panicked, and may have left a part of its rules behind.
         return read(entries, set);
@@ -141,16 +153,24 @@ fn read(entries: &BTreeMap<String, Arc<Entry>>, set: Hash) -> (ActiveRules, Arc<
         problems.entry(fault.text.clone()).or_default().push(fault);
     }
     let set_aside = problems.keys().cloned().collect();
-    let in_force = entries.iter().filter(|(_, entry)| entry.active().is_some());
-    let activated: BTreeMap<String, Timestamp> =
-        in_force.filter_map(|(name, entry)| Some((name.clone(), entry.latest.activated?))).collect();
-    let since = activated.values().max().copied();
+    let in_force = entries.values().filter(|entry| entry.active().is_some());
+    let since = in_force.filter_map(|entry| entry.latest.activated).max();
+    let activation_of = |rule: &Rule| {
+        let latest = texts_by_rule.get(&rule.id).map(|name| &entries[name].latest);
+        let at = latest.and_then(|latest| latest.activated).unwrap_or_default();
+        Activation { at, resumed_at: latest.and_then(|latest| latest.resumed) }
+    };
+    // A document is named after its rule, unless it has several.
+    let in_faulty_texts = texts_by_rule.iter().filter(|(_, name)| problems.contains_key(*name)).map(|(rule, _)| rule);
+    let is_missing = |id: &&String| rules.iter().all(|rule| rule.id != **id);
+    let unreadable = problems.keys().chain(in_faulty_texts).filter(is_missing).cloned().collect();
+    let book = RuleBook::new(rules.into(), set, generation(entries), unreadable, activation_of);
     let active = ActiveRules {
-        rules: rules.into(),
+        rules: book.rules.clone(),
         groups: groups.into(),
         set,
         since,
-        activated: Arc::new(activated),
+        book: Arc::new(book),
         with_newer_duration,
         set_aside,
         load,

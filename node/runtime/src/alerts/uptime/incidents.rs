@@ -9,7 +9,7 @@ use vigil_node::Refusal;
 use vigil_respond::alerts::{
     ALERT_NAME, AlertChange, AlertDetails, AlertKey, AlertSource, MISSING_DATA, Observation, Standing,
 };
-use vigil_respond::{Case, Labels};
+use vigil_respond::{Case, EndReason, Labels};
 use vigil_uptime::{Check, Outlook, SiteState, Verdict};
 
 use super::Uptime;
@@ -74,7 +74,10 @@ impl Uptime {
         }
         for (key, standing) in open().filter(|(_, standing)| at > standing.last_at.plus(SETTLING)) {
             if catalog.is_complete && !catalog.is_active(check_id(key)) {
-                findings.changes.push((key.clone(), AlertChange::Resolved { since: standing.occurrence.since }));
+                let since = standing.occurrence.since;
+                findings
+                    .changes
+                    .push((key.clone(), AlertChange::Resolved { since, reason: EndReason::NoLongerWatched }));
             }
         }
         findings

@@ -8,11 +8,11 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::StreamExt;
-use vigil_lifecycle::{Condition, Lifecycle, Timing};
+use vigil_lifecycle::{Condition, Footing, Gap, Lack, Lifecycle, Shortage, Timing};
 use vigil_model::{GroupKey, Timestamp};
 use vigil_node::Refusal;
 use vigil_respond::alerts::{ALERT_NAME, AlertChange, AlertDetails, AlertKey, AlertSource, MISSING_DATA, Observation};
-use vigil_respond::{Case, Labels};
+use vigil_respond::{Case, EndReason, Labels};
 use vigil_workflows::limits::THRESHOLD_SERIES_MAX;
 use vigil_workflows::{Active, Threshold, Trigger};
 
@@ -48,16 +48,25 @@ enum Problem {
 #[derive(Default)]
 struct Verdict {
     firing: BTreeMap<GroupKey, AlertDetails>,
-    /// Whether data is missing, so that only the series in `clear` are known not to fire.
-    is_doubtful: bool,
+    basis: Basis,
+    /// The series that are known not to fire, whatever is missing.
     clear: BTreeSet<GroupKey>,
-    /// Whether a threshold is crossed, but perhaps only because of that, or cannot be measured at all.
-    is_undecided: bool,
     /// Whether a connected member has the missing data, and decides.
     is_left_to_others: bool,
     /// The number of members with missing data that are offline, added up over the thresholds.
     offline: usize,
     problem: Option<Problem>,
+}
+
+/// The data that a verdict rests on.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Basis {
+    #[default]
+    Complete,
+    /// Some is missing, and the rest decides.
+    AtHand,
+    /// A threshold is crossed, but perhaps only because some is missing, or it cannot be measured at all.
+    Insufficient,
 }
 
 /// What is kept of a workflow between its evaluations.
@@ -66,43 +75,23 @@ struct Watch {
     instant: Option<Timestamp>,
     /// The pending and firing ones, by their labels.
     alerts: BTreeMap<GroupKey, Lifecycle>,
-    /// Since when data has been missing.
-    lacks_since: Option<Timestamp>,
-    /// That of the last verdict.
-    offline: usize,
-    /// The alerts that have held without that data, so that its absence cannot be why they end.
-    independent: BTreeSet<GroupKey>,
+    footings: BTreeMap<GroupKey, Footing>,
+    lack: Lack,
     trouble: Option<Trouble>,
 }
 
 impl Watch {
-    fn condition(&self, verdict: &Verdict, labels: &GroupKey, is_open: bool) -> Condition {
-        if verdict.firing.contains_key(labels) {
+    fn condition(&mut self, verdict: &Verdict, labels: GroupKey, gap: Option<Gap>, at: Timestamp) -> Condition {
+        let lifecycle = self.alerts.entry(labels).or_default();
+        let footing = self.footings.entry(labels).or_default();
+        if verdict.firing.contains_key(&labels) {
+            *footing = Footing::of_holding(lifecycle, at, gap);
             return Condition::Holds;
         }
-        let rests_on_data_at_hand = !verdict.is_undecided && (!is_open || self.independent.contains(labels));
-        if !verdict.is_doubtful || verdict.clear.contains(labels) || rests_on_data_at_hand {
-            Condition::Clear
-        } else {
-            Condition::Unknown
+        if verdict.basis == Basis::Complete || verdict.clear.contains(&labels) {
+            return Condition::Clear;
         }
-    }
-
-    fn note_lack(&mut self, verdict: &Verdict, reach: Duration, at: Timestamp) {
-        // While a member was only behind, its samples still arrived, and may have raised an alert.
-        if verdict.offline > self.offline {
-            self.lacks_since = None;
-            self.independent.clear();
-        }
-        self.offline = verdict.offline;
-        self.lacks_since = verdict.is_doubtful.then(|| self.lacks_since.unwrap_or(at));
-        let Some(lacks_since) = self.lacks_since else { return self.independent.clear() };
-        self.independent.retain(|labels| self.alerts.contains_key(labels));
-        let is_independent = |labels: &&GroupKey| {
-            at >= lacks_since.plus(reach)
-                || self.alerts.get(labels).and_then(Lifecycle::active_since) > Some(lacks_since)
-        };
-        self.independent.extend(verdict.firing.keys().filter(is_independent));
+        footing.condition(lifecycle, gap.filter(|_| verdict.basis == Basis::AtHand))
     }
 }
 
@@ -152,29 +141,32 @@ impl Worker for Evaluator {
 
 async fn evaluate(workflows: Workflows, active: Active, mut watch: Watch, instant: Timestamp) -> (String, Watch) {
     let Active { id, workflow, .. } = &active;
-    let lacked_ms = watch.lacks_since.map_or(0, |since| instant.millis() - since.millis());
+    let lacked_ms = watch.lack.lasted(instant).unwrap_or_default().as_millis() as i64;
     let mut verdict = workflows.verdict(&active, instant, lacked_ms).await.unwrap_or_else(|error| Verdict {
-        is_doubtful: true,
-        is_undecided: true,
+        basis: Basis::Insufficient,
         problem: Some(error.into()),
         ..Verdict::default()
     });
     if watch.instant.replace(instant).is_none() {
         watch.alerts = workflows.pending_before(&active, &verdict, instant).await;
     }
+    watch
+        .lack
+        .note(Shortage { causes: usize::from(verdict.basis != Basis::Complete), offline: verdict.offline }, instant);
+    let reach = workflow.thresholds.iter().map(Threshold::reach).max().unwrap_or_default();
+    let gap = watch.lack.gap(watch.lack.lasted(instant) < Some(reach));
     let reported = match workflow.trigger {
-        Trigger::Thresholds => workflows.report(id, &workflow.timing, &verdict, &mut watch, instant).await,
+        Trigger::Thresholds => workflows.report(id, &workflow.timing, &verdict, gap, &mut watch, instant).await,
         _ => workflows.end_alerts(id).await,
     };
-    let reach = workflow.thresholds.iter().map(Threshold::reach).max().unwrap_or_default();
-    watch.note_lack(&verdict, reach, instant);
 
     let problem = reported.err().map(Problem::from).or(verdict.problem.take());
     watch.trouble = match problem {
         Some(Problem::Measure(_) | Problem::Write(_) | Problem::TooManySeries) => Some(Trouble::Failing),
         _ if clock::now() > instant.plus(DELAY_MAX) => Some(Trouble::Late),
         _ if verdict.is_left_to_others => None,
-        _ => (verdict.is_undecided || watch.alerts.values().any(|it| it.is_unknown)).then_some(Trouble::Unknown),
+        _ => (verdict.basis == Basis::Insufficient || watch.alerts.values().any(|it| it.is_unknown))
+            .then_some(Trouble::Unknown),
     };
     match problem {
         None => workflows.threshold_problems.lock().remove(id),
@@ -201,7 +193,7 @@ impl Workflows {
         let mut verdict = Verdict::default();
         for (index, threshold) in active.workflow.thresholds.iter().enumerate() {
             let Measurement { values, caveat, lack, promql } = self.measure(threshold, instant).await?;
-            verdict.is_doubtful |= caveat.is_some();
+            verdict.basis = verdict.basis.max(if caveat.is_some() { Basis::AtHand } else { Basis::Complete });
             verdict.offline += lack.as_ref().map_or(0, |it| it.offline);
             if values.is_empty() && !promql.is_empty() {
                 verdict.problem = Some(Problem::NoData(threshold.metric.clone()));
@@ -221,7 +213,7 @@ impl Workflows {
             let has_doubts = crossing.iter().any(|(labels, _)| is_in_doubt(labels));
             verdict.is_left_to_others |= is_left_to_others;
             if has_doubts && (is_left_to_others || threshold.may_be_misled(is_search, lacked_ms)) {
-                verdict.is_undecided = true;
+                verdict.basis = Basis::Insufficient;
                 crossing.retain(|(labels, _)| !is_in_doubt(labels));
             }
             if crossing.is_empty() {
@@ -273,6 +265,7 @@ impl Workflows {
         id: &str,
         timing: &Timing,
         verdict: &Verdict,
+        gap: Option<Gap>,
         watch: &mut Watch,
         at: Timestamp,
     ) -> Result<(), Refusal> {
@@ -289,7 +282,8 @@ impl Workflows {
         for labels in active {
             let (key, standing) = known.get(&labels).copied().unzip();
             let is_open = standing.is_some_and(|standing| standing.occurrence.is_open());
-            let condition = watch.condition(verdict, &labels, is_open);
+            watch.alerts.entry(labels).or_default().adopt(standing.map(|standing| standing.occurrence));
+            let condition = watch.condition(verdict, labels, gap, at);
             if condition == Condition::Unknown {
                 findings.unknown.insert(labels);
             }
@@ -304,6 +298,7 @@ impl Workflows {
             findings.changes.extend(named.or(key.cloned()).zip(change));
         }
         watch.alerts.retain(|_, lifecycle| lifecycle.active_since().is_some());
+        watch.footings.retain(|labels, _| watch.alerts.contains_key(labels));
         self.reporter.write(findings).await
     }
 
@@ -311,33 +306,11 @@ impl Workflows {
     async fn end_alerts(&self, id: &str) -> Result<(), Refusal> {
         let source = source(id);
         let open = self.reporter.standings(source).await?.into_iter().filter(|(_, it)| it.occurrence.is_open());
-        let changes = open.map(|(key, it)| (key, AlertChange::Resolved { since: it.occurrence.since })).collect();
+        let changes = open
+            .map(|(key, it)| {
+                (key, AlertChange::Resolved { since: it.occurrence.since, reason: EndReason::NoLongerWatched })
+            })
+            .collect();
         self.reporter.write(Findings { source, at: clock::now(), changes, unknown: BTreeSet::new() }).await
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_alert_that_began_while_a_member_was_behind_stays_open_when_that_member_dies() {
-        let labels = GroupKey::of(["slow"]);
-        let reach = Duration::from_secs(300);
-        let at = |second: i64| Timestamp::from_millis(second * 1_000);
-        let quiet = |offline| Verdict { is_doubtful: true, offline, ..Verdict::default() };
-        let firing = |offline| Verdict { firing: [(labels, AlertDetails::default())].into(), ..quiet(offline) };
-
-        let mut watch = Watch::default();
-        watch.note_lack(&quiet(0), reach, at(1));
-        watch.alerts.insert(labels, Lifecycle { holding_since: Some(at(2)), ..Lifecycle::default() });
-        watch.note_lack(&firing(0), reach, at(2));
-        assert_eq!(watch.condition(&quiet(0), &labels, true), Condition::Clear);
-
-        watch.note_lack(&firing(1), reach, at(3));
-        assert_eq!(watch.condition(&quiet(1), &labels, true), Condition::Unknown);
-
-        watch.note_lack(&firing(1), reach, at(303));
-        assert_eq!(watch.condition(&quiet(1), &labels, true), Condition::Clear, "it has held without that member");
     }
 }

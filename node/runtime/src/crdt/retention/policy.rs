@@ -7,6 +7,7 @@ use vigil_settings::Settings;
 use vigil_settings::retention_rules::Rules;
 
 use super::pass::data_classes;
+use crate::base::defaults;
 
 /// Returns the part of the policy that only a restart can change.
 pub(super) fn fixed(settings: &Settings, interest: &Interest) -> StoragePolicy {
@@ -17,6 +18,7 @@ pub(super) fn fixed(settings: &Settings, interest: &Interest) -> StoragePolicy {
         limits_peers: settings.storage.limits_peers(),
         prunes_headers: settings.storage.header_pruning.is_some(),
         site: settings.site.clone(),
+        defaults: defaults::edition_of(&settings.data_dir),
         offered: if follows_all_members { interest.classes.without(ClassSet::ALWAYS) } else { ClassSet::NONE },
         ..StoragePolicy::default()
     }

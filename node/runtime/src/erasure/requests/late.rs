@@ -34,6 +34,8 @@ use crate::crdt::erased::search_filter::{EncryptedFilter, SearchFilter};
 
 /// How often new events are searched for late matches.
 const EVERY: Duration = Duration::from_secs(5);
+/// The pause between two requests for stray copies. Each is a permanent record, and a restricted member can cause them.
+const COPIES_PAUSE: Duration = Duration::from_secs(10 * 60);
 /// Maximum number of filters that share one search.
 const FILTERS_PER_SEARCH_MAX: usize = 64;
 /// How long after its window a filter may be retained for a final search that keeps failing.
@@ -177,17 +179,24 @@ fn reason_prefix(first: &RequestId) -> String {
 /// Searches periodically until the node stops.
 pub(crate) fn watch_late_events(privacy: Arc<Privacy>, tasks: &Tasks) {
     let plan = Plan::new("late-events").start_after(EVERY).long_rounds();
-    tasks.worker(plan, Watcher { privacy, schedule: Schedule::default(), answered: Answered::new() });
+    tasks.worker(
+        plan,
+        Watcher { privacy, schedule: Schedule::default(), answered: Answered::new(), copies_due: Instant::now() },
+    );
 }
 
 struct Watcher {
     privacy: Arc<Privacy>,
     schedule: Schedule,
     answered: Answered,
+    copies_due: Instant,
 }
 
 impl Worker for Watcher {
     async fn round(&mut self) -> Outcome {
+        if Instant::now() >= self.copies_due && self.privacy.erase_stray_copies().await {
+            self.copies_due = Instant::now() + COPIES_PAUSE;
+        }
         self.privacy.fetch_missed_filters(&mut self.answered).await;
         let kept = self.privacy.trusted_filters(&mut self.answered);
         self.privacy.search_due(&kept, &mut self.schedule).await;

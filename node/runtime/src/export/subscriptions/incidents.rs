@@ -1,6 +1,6 @@
 //! Presents the changes of incidents as events. They are computed for each read, so erased values are gone from them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -10,8 +10,8 @@ use vigil_backend::subscriptions::{Gap, GapReason};
 use vigil_index::{OwnedValue, Row};
 use vigil_model::limits::{FIELD_NAME_BYTES_MAX, RECORD_BYTES_MAX, RECORD_FIELDS_MAX};
 use vigil_model::{Class, EventId, IncidentId, LogId, RecordBuilder, Records, Timestamp, Value};
-use vigil_respond::limits::{INCIDENT_DAYS_MAX, RULE_LABELS_WAIT_MS_MAX};
-use vigil_respond::{ActionKind, Decision, Incident, Labelling, Notifier, Recorded, State, TimelineEntry};
+use vigil_respond::limits::recent_since;
+use vigil_respond::{ActionKind, Decision, Incident, Notifier, Recorded, TimelineEntry};
 use vigil_subscriptions::incidents::{Change, ChangeKind, Course};
 use vigil_subscriptions::{Claim, Position};
 
@@ -19,7 +19,6 @@ use super::selection::Selection;
 use super::source::Lag;
 use super::{Batch, FeedError};
 use crate::alerts::notifying::IncidentService;
-use crate::base::class_reader::DAY_MS;
 use crate::base::clock;
 
 /// A copy of the incidents is used for this many times as long as it took to make, within the bounds below.
@@ -43,6 +42,7 @@ pub(crate) struct RememberedIncident {
     incident: Incident,
     course: Course,
     decisions: BTreeMap<Change, Arc<Recorded>>,
+    awaits_labels: bool,
 }
 
 /// Shares a recent copy of the incidents among all consumers, which spares the notifying worker.
@@ -80,17 +80,17 @@ impl IncidentCache {
 impl Remembered {
     fn copy_from(notifier: &Notifier) -> Remembered {
         let now = clock::now();
-        let incidents = notifier.incidents(now);
-        let expired = now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS);
-        let evicted = incidents.iter().map(|it| it.changed).min().filter(|_| notifier.memory().is_full());
+        let expired = recent_since(now);
+        let evicted = notifier.memory().incomplete_until();
         let with_timeline = |incident: Incident| {
             let timeline = notifier.memory().timeline(&incident);
-            RememberedIncident::new(incident, timeline, notifier.settings().resolve_after)
+            let awaits_labels = notifier.awaits_labels(&incident);
+            RememberedIncident { awaits_labels, ..RememberedIncident::new(incident, timeline) }
         };
         Remembered {
             as_of: now,
             horizon: evicted.map_or(expired, |evicted| evicted.clamp(expired, now)),
-            incidents: incidents.into_iter().map(with_timeline).collect(),
+            incidents: notifier.recent_incidents(now).into_iter().map(with_timeline).collect(),
         }
     }
 
@@ -131,21 +131,11 @@ impl Remembered {
             if batch.is_full() {
                 return Ok(());
             }
-            // Its labels are part of the event, and the filter may test them.
-            let labelling = of.incident.case.labelling;
-            let is_waiting = match labelling {
-                Labelling::Done => false,
-                Labelling::Fetching => true,
-                Labelling::Unreachable => self.as_of < change.at.plus_millis(RULE_LABELS_WAIT_MS_MAX),
-            };
-            if is_waiting {
-                continue;
-            }
             batch.claim.examine_change(of.incident.id, change);
             if let Some(row) = of.row(change, selection)? {
                 batch.claim.deliver_change(of.incident.id, change);
                 batch.push(row);
-            } else if labelling == Labelling::Unreachable {
+            } else if of.awaits_labels {
                 let message =
                     format!("incident {} was filtered without its labels, which cannot be reached", of.incident.id);
                 batch.gaps.push(Gap { reason: GapReason::Elsewhere, author: node.clone(), events: None, message });
@@ -168,18 +158,16 @@ impl Remembered {
 }
 
 impl RememberedIncident {
-    /// An incident goes quiet after `resolve_after` milliseconds without evidence.
-    pub(crate) fn new(incident: Incident, timeline: Vec<TimelineEntry>, resolve_after: i64) -> RememberedIncident {
+    pub(crate) fn new(incident: Incident, timeline: Vec<TimelineEntry>) -> RememberedIncident {
         let decisions: BTreeMap<Change, Arc<Recorded>> = timeline.into_iter().filter_map(decision).collect();
-        let is_quiet = incident.state == State::Quiet;
         let course = Course {
-            names: incident.names.clone(),
+            names: BTreeSet::from_iter(incident.names.iter().copied()).into_iter().collect(),
             began: incident.case.episode.from,
             decisions: decisions.keys().copied().collect(),
             is_over: incident.state.is_over(),
-            changed: if is_quiet { incident.fresh.plus_millis(resolve_after) } else { incident.changed },
+            changed: incident.changed,
         };
-        RememberedIncident { incident, course, decisions }
+        RememberedIncident { incident, course, decisions, awaits_labels: false }
     }
 
     fn row(&self, change: Change, selection: &Selection) -> Result<Option<Row>, FeedError> {
@@ -207,12 +195,14 @@ impl RememberedIncident {
         push("incident.title", &case.episode.title);
         push("incident.severity", &case.episode.severity.to_string());
         push("incident.state", state.name());
+        push("incident.reason", self.incident.end_reason().map_or("", |reason| reason.name()));
+        push("incident.hosts", &Vec::from_iter(case.host_names()).join(", "));
         push("incident.assigned", assigned.as_deref().unwrap_or_default());
         if let Some(Recorded { action, .. }) = self.decisions.get(&change).map(Arc::as_ref) {
             push("by", &action.by);
             push("note", &action.note);
         }
-        if case.labelling != Labelling::Done {
+        if case.lacks_labels {
             fields.set("incident.labels_missing", Value::Bool(true));
         }
         for (name, value) in &case.labels {

@@ -19,7 +19,7 @@ pub(super) struct Rights {
     filter: String,
     /// Whether that includes the records of legal holds, which only administrators see.
     holds: bool,
-    /// Whether that includes the copies of log events in audit events. `None` for other topics, and if an earlier
+    /// Whether that includes the copies of log events in audit events and findings. `None` for other topics, and if an earlier
     /// release created the subscription.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     copies: Option<bool>,
@@ -36,6 +36,7 @@ impl Rights {
             Topic::Class(class) if !classes.has(class) => Err(Denied { class, classes }.into()),
             Topic::Incidents if !sees_incidents => Err(FeedError::IncidentsDenied),
             Topic::Class(Class::Audit) => Ok(Rights { filter, holds, copies: Some(sees_incidents) }),
+            Topic::Class(Class::Findings) => Ok(Rights { filter, holds: false, copies: Some(sees_incidents) }),
             Topic::Class(Class::Control) => Ok(Rights { filter, holds, copies: None }),
             Topic::Class(_) | Topic::Incidents => Ok(Rights { filter, holds: false, copies: None }),
         }

@@ -73,6 +73,11 @@ impl FoundEvent {
         self.0.get(0)
     }
 
+    /// Returns it as the only one of some records.
+    pub(crate) fn into_records(self) -> Records {
+        self.0
+    }
+
     pub(crate) fn in_records(records: &Records, offset: u32) -> Option<FoundEvent> {
         let offset = offset as usize;
         (offset < records.len()).then(|| FoundEvent(records.slice(offset..offset + 1)))

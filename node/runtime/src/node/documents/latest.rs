@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use vigil_crdt::control::{Authorship, Change};
+use vigil_crdt::control::{Authorship, Change, DocumentHistory};
 use vigil_crdt_automerge::{Document, EditError, Structure, Version};
 use vigil_documents::{Kind, Schema};
 use vigil_model::{Hash, Timestamp};
+use vigil_watch::Activation;
 
 use super::{crash_guard, parts};
 
@@ -92,6 +93,10 @@ pub(crate) struct Latest {
     pub(crate) active: Option<Version>,
     /// When it was last activated. For an erasable document, since when it has been active without a break.
     pub(crate) activated: Option<Timestamp>,
+    /// Since when it has been active without a break, if it was ever deactivated.
+    pub(crate) resumed: Option<Timestamp>,
+    /// How often it was activated or deactivated.
+    pub(crate) choices: u64,
     /// If a head is a deletion: the newest version with a text, which still describes the document.
     before_deletion: Option<Version>,
     /// Whether some changes lack their parents, which may still arrive, or are invalid.
@@ -127,14 +132,24 @@ impl Latest {
             conflicts,
             active,
             activated,
+            resumed: None,
+            choices: 0,
             before_deletion,
             has_unread_changes,
             title: String::new(),
             edited,
         };
+        latest.count_choices(history.activations.iter().copied());
         let text = latest.describing_text();
         latest.title = crash_guard::read("title", text, || kind.title(text)).unwrap_or_default();
         Some(latest)
+    }
+
+    /// Takes all activations and deactivations, oldest first. An excerpt has only the last ones.
+    pub(super) fn count_choices(&mut self, choices: impl Iterator<Item = (Authorship, Option<Hash>)>) {
+        let choices = Vec::from_iter(choices.map(|(authorship, version)| (authorship.at, version.is_some())));
+        self.choices = choices.len() as u64;
+        self.resumed = Activation::after(choices).and_then(|activation| activation.resumed_at);
     }
 
     /// Like [`Latest::of`]. Any member may have written the texts, and a panic while merging one document must not hide
@@ -164,14 +179,16 @@ impl Latest {
 
     /// Applies activations, oldest first, without reading the history. One of a version that is not in memory is
     /// passed over, like one of a version that has not arrived.
-    pub(super) fn with_choices(self: Arc<Self>, choices: impl DoubleEndedIterator<Item = Option<Hash>>) -> Arc<Latest> {
+    pub(super) fn with_choices(self: Arc<Self>, written: &DocumentHistory) -> Arc<Latest> {
         let in_memory = |id: Hash| self.heads.iter().chain(&self.active).find(|version| version.id == id);
-        let mut since_deactivation = choices.rev().map_while(|choice| choice);
+        let mut since_deactivation = written.choices().rev().map_while(|(_, version)| version);
         let active = since_deactivation.find_map(in_memory).cloned();
         if active == self.active {
             return self;
         }
-        Arc::new(Latest { active, ..Latest::clone(&self) })
+        let mut latest = Latest { active, ..Latest::clone(&self) };
+        latest.count_choices(written.choices());
+        Arc::new(latest)
     }
 
     /// Returns the version that is shown.

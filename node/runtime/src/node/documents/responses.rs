@@ -47,6 +47,7 @@ impl Documents {
             content: kind.content(&shown.text),
             text: kind.yaml(&shown.text),
             alternatives: candidates.iter().map(|version| self.version(kind, version, true)).collect(),
+            warnings: Vec::new(),
         }
     }
 

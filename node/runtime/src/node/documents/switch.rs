@@ -153,7 +153,13 @@ impl Documents {
         let (topics, latest) = self.read(find).await?;
         self.write_erasable(collection, topics.into_iter().map(|topic| (topic, None)).collect()).await?;
         status.title = latest.map(|latest| latest.title.clone()).unwrap_or_default();
-        Ok(DocumentDetails { status, content: serde_json::Value::Null, text: String::new(), alternatives: Vec::new() })
+        Ok(DocumentDetails {
+            status,
+            content: serde_json::Value::Null,
+            text: String::new(),
+            warnings: Vec::new(),
+            alternatives: Vec::new(),
+        })
     }
 
     async fn choose_one(&self, kind: &'static Kind, id: &str, version: Option<Hash>) -> Result<(), ClusterFailure> {

@@ -55,8 +55,7 @@ impl Cache {
                 records.remove(id);
                 records.extend(self.records.get(id).map(|earlier| (id.clone(), earlier.clone())));
                 // A damaged disk must neither switch off a rule nor keep it on.
-                let choices = written.choices().map(|(_, version)| version);
-                self.listing.get(id).map(|known| known.clone().with_choices(choices))
+                self.listing.get(id).map(|known| known.clone().with_choices(written))
             });
             listing.extend(latest.map(|latest| (id.clone(), latest)));
         }
@@ -82,6 +81,7 @@ impl Cache {
         {
             // With wrong clocks, the newest edit may be a superseded one.
             latest.edited = latest.edited.max(known.edited);
+            latest.count_choices(written.choices());
             return Ok(Some(Arc::new(latest)));
         }
         Ok(Latest::of_untrusted(kind, &loader.history(written)?).map(Arc::new))
