@@ -194,6 +194,16 @@ impl World {
         }
     }
 
+    /// Until then, the second site takes the lack of events for a recovery, so the clock must not run ahead.
+    fn wait_for_link_to_time_out(&self) {
+        let is_linked_but_silent = |site: &Site| {
+            self.report();
+            site.peer("a").unwrap_or_default().to_string().contains("although it is connected")
+        };
+        self.cluster.sites[1].wait("the link is silent", is_linked_but_silent);
+        self.cluster.sites[1].wait("the link has timed out", |site| !is_linked_but_silent(site));
+    }
+
     /// Acts as a Prometheus, which waits out `for` itself.
     fn send_alert(&self, ends: Timestamp) {
         let Some(starts) = self.broken_since.map(|since| since.plus_millis(30_000)).filter(|it| *it < self.now())
@@ -259,12 +269,9 @@ impl World {
                 let reason = "a cut and its end take real time to notice, and the service must go on reporting";
                 self.unsettled = Some(unsettled(reason));
                 self.proxies.iter().for_each(|proxy| proxy.cut(is_cut));
-                // Until then, the second site takes the first for silent, so the clock must not run ahead.
-                self.cluster.sites[1].wait("the cut is noticed", |site| {
-                    self.report();
-                    let peer = site.peer("a").unwrap_or_default();
-                    !is_cut || (peer["state"] == "offline" && !peer.to_string().contains("although it is connected"))
-                });
+                if is_cut {
+                    self.wait_for_link_to_time_out();
+                }
             }
             Silence => {
                 let silence = json!({"tests": ["rule=~\".+\""], "until": "now+1d", "comment": "planned"});
