@@ -46,9 +46,13 @@ fn states(site: &Site, rule: &str) -> Vec<Value> {
     of_rule(site, rule).iter().map(|incident| json!([incident["state"], incident["reason"]])).collect()
 }
 
-fn acknowledge(site: &Site, incident: &Value) {
+fn decide(site: &Site, incident: &Value, decision: &str) {
     let path = format!("/v1/incidents/{}", incident["id"].as_str().expect("it has an id"));
-    assert_eq!(site.post(&path, r#"{"decision": "acknowledge"}"#).0, 200);
+    assert_eq!(site.post(&path, &json!({"decision": decision}).to_string()).0, 200);
+}
+
+fn acknowledge(site: &Site, incident: &Value) {
+    decide(site, incident, "acknowledge");
 }
 
 fn silence(site: &Site, host: &str, until: &str) {
@@ -136,6 +140,104 @@ fn an_incident_goes_on_under_a_threshold_that_it_reaches_and_ends_under_a_higher
 }
 
 #[test]
+fn taking_back_an_edit_opens_an_incident_for_a_condition_that_still_holds() {
+    let scene = Scene::start(|_| ());
+    let rule = |threshold| errors_rule(&format!("when: count >= {threshold}")).replace("1m", "1d");
+    scene.activate("errors", &rule(3));
+    scene.log("web-1", "error", 10, Duration::ZERO);
+    scene.wait_for_pages("errors", &["firing"]);
+    scene.activate("errors", &rule(100));
+    scene.wait_for_pages("errors", &["firing", "resolved"]);
+    scene.rest();
+
+    scene.activate("errors", &rule(3));
+    scene.wait_for_pages("errors", &["firing", "resolved", "firing"]);
+}
+
+#[test]
+fn each_edit_within_a_window_opens_an_incident_of_its_own() {
+    let scene = Scene::start(|_| ());
+    let rule = |host| {
+        errors_rule("when: count >= 3")
+            .replace("1m", "7d")
+            .replace("y: error", &format!("y: error AND NOT host:{host}"))
+    };
+    let mut pages = Vec::new();
+    for host in ["x", "y"] {
+        scene.activate("errors", &rule(host));
+        scene.wait_for_pages("errors", &pages);
+        scene.rest();
+        scene.log("web-1", "error", 5, Duration::ZERO);
+        pages.push("firing");
+        scene.wait_for_pages("errors", &pages);
+        pages.push("resolved");
+    }
+    acknowledge(scene.site(), &of_rule(scene.site(), "errors")[1]);
+    scene.activate("errors", &rule("z"));
+    scene.wait_for_pages("errors", &pages);
+    scene.rest();
+    scene.log("web-1", "error", 5, Duration::ZERO);
+    let ended = json!(["resolved", "rule_changed"]);
+    let expected = [ended.clone(), ended, json!(["open", null])];
+    scene.site().hurry("a third incident opens", |site| states(site, "errors") == expected);
+}
+
+#[test]
+fn the_return_of_a_node_is_no_recovery_while_its_agents_may_resend() {
+    let mut scene = Scene::start(|_| ());
+    scene.cluster.join_with_settings("b", &settings_for(&scene.ops).to_string());
+    scene.activate("errors", &errors_rule("when: count >= 2\nkeep_firing_for: 1m\ngrace: 2m"));
+    scene.log("web-1", "error", 3, Duration::ZERO);
+    scene.wait_for_pages("errors", &["firing"]);
+    scene.cluster.sites[0].stop();
+    scene.rest();
+    scene.clock.advance(5 * MINUTE);
+    settle();
+    scene.cluster.sites[0].start();
+    scene.rest();
+    scene.rest();
+    assert_eq!(heard(&scene.ops, "errors"), ["firing"]);
+    scene.wait_for_pages("errors", &["firing", "resolved"]);
+}
+
+#[test]
+fn an_event_that_is_too_late_for_a_page_does_not_reopen_what_a_person_has_resolved() {
+    let scene = Scene::start(|_| ());
+    scene.activate("errors", SIGMA);
+    scene.log("web-1", "error", 1, Duration::ZERO);
+    scene.wait_for_pages("errors", &["firing"]);
+    decide(scene.site(), &of_rule(scene.site(), "errors")[0], "resolve");
+    scene.wait_for_pages("errors", &["firing", "resolved"]);
+
+    scene.clock.advance(20 * MINUTE);
+    scene.log("web-1", "error", 1, 19 * MINUTE);
+    let count = |site: &Site| of_rule(site, "errors").iter().filter_map(|it| it["events"].as_u64()).sum::<u64>();
+    scene.site().hurry("the event is listed", |site| count(site) == 2);
+    scene.rest();
+    assert_eq!(heard(&scene.ops, "errors"), ["firing", "resolved"]);
+
+    scene.log("web-1", "error", 1, Duration::ZERO);
+    scene.wait_for_pages("errors", &["firing", "resolved", "firing"]);
+}
+
+#[test]
+fn a_member_applies_a_rule_to_the_events_that_it_has_accepted_before_it_learned_of_it() {
+    let mut scene = Scene::start(|_| ());
+    scene.cluster.join_with_settings("b", "");
+    scene.cluster.wait_in_step();
+    let clock = &scene.clock;
+    scene.cluster.each_alone(|place, site| {
+        if place == 0 {
+            return activate(site, "rules/errors", &errors_rule("when: count >= 3"));
+        }
+        let event = json!({"time": clock.now().as_millis() as u64, "host": "web-1", "message": "error"});
+        site.client().ingest(&format!("{event}\n").repeat(3));
+    });
+    scene.wait_for_pages("errors", &["firing"]);
+    assert_eq!(of_rule(scene.site(), "errors")[0]["events"], 3);
+}
+
+#[test]
 fn a_host_is_still_expected_after_the_query_has_changed() {
     let scene = Scene::start(|_| ());
     scene.activate("silent", &format!("{SILENT}query: heartbeat"));
@@ -145,6 +247,73 @@ fn a_host_is_still_expected_after_the_query_has_changed() {
     scene.rest();
     let hosts: Vec<Value> = of_rule(scene.site(), "silent").iter().map(|it| it["labels"]["host"].clone()).collect();
     assert_eq!(hosts, ["web-1"]);
+}
+
+#[test]
+fn hosts_that_a_mistyped_query_has_not_counted_are_not_reported_when_it_is_corrected() {
+    let scene = Scene::start(|_| ());
+    let send_for = |half_minutes| {
+        for _ in 0..half_minutes {
+            scene.log("web-1", "heartbeat", 1, Duration::ZERO);
+            scene.rest();
+            scene.rest();
+        }
+    };
+    for (query, half_minutes) in [("heartbeat", 2), ("hartbeat", 6), ("heartbeat", 0)] {
+        scene.activate("silent", &format!("{SILENT}query: {query}"));
+        send_for(half_minutes);
+    }
+    scene.rest();
+    send_for(2);
+    assert_eq!(states(scene.site(), "silent"), Vec::<Value>::new());
+    scene.wait_for_pages("silent", &["firing"]);
+}
+
+#[test]
+fn a_host_is_still_expected_after_its_rule_has_begun_to_group_by_host() {
+    let scene = Scene::start(|_| ());
+    let rule = format!("{}query: backup", SILENT.replace("1m", "1h"));
+    scene.activate("silent", &rule.replace("group-by: host\n", ""));
+    scene.log("db-1", "backup", 1, Duration::ZERO);
+    scene.rest();
+    scene.clock.advance(20 * MINUTE);
+    scene.activate("silent", &rule);
+    scene.rest();
+    scene.clock.advance(2 * HOUR);
+    scene.wait_for_pages("silent", &["firing"]);
+    assert_eq!(scene.ops.got()[0]["data"]["labels"]["host"], "db-1");
+}
+
+#[test]
+fn a_silent_host_keeps_its_acknowledgement_when_the_window_gets_longer() {
+    let scene = Scene::start(|_| ());
+    scene.activate("silent", &format!("{SILENT}query: heartbeat"));
+    scene.log("web-1", "heartbeat", 1, Duration::ZERO);
+    scene.wait_for_pages("silent", &["firing"]);
+    acknowledge(scene.site(), &of_rule(scene.site(), "silent")[0]);
+    scene.activate("silent", &format!("{}query: heartbeat", SILENT.replace("1m", "10m")));
+    for _ in 0..3 {
+        scene.rest();
+        scene.clock.advance(10 * MINUTE);
+    }
+    scene.rest();
+    assert_eq!(states(scene.site(), "silent"), [json!(["acknowledged", null])]);
+}
+
+#[test]
+fn a_node_that_wakes_up_judges_a_window_with_the_events_that_it_had_counted() {
+    let scene = Scene::start(|_| ());
+    let rule =
+        "title: Errors\nid: errors\nquery: host:web-1\nwindow: 1h\nwhen: share of 'error' > 5%\nkeep_firing_for: 0s\n";
+    scene.activate("errors", rule);
+    for _ in 0..4 {
+        scene.log("web-1", "error", 3, Duration::ZERO);
+        settle();
+        let into_hour = Duration::from_secs(scene.clock.now().as_secs() % HOUR.as_secs());
+        scene.clock.advance(HOUR - into_hour + 5 * MINUTE);
+        scene.rest();
+    }
+    assert_eq!(heard(&scene.ops, "errors"), ["firing"]);
 }
 
 #[test]
@@ -224,6 +393,18 @@ fn a_dead_host_keeps_its_name_and_its_silence_after_its_logs_have_expired() {
     assert_eq!(states(scene.site(), "silent"), [json!(["silenced", null])]);
     assert_eq!(of_rule(scene.site(), "silent")[0]["labels"]["host"], "web-1");
     assert_eq!(heard(&scene.ops, "silent"), Vec::<Value>::new());
+
+    let without = |host| format!("{}query: heartbeat AND NOT host:{host}", SILENT.replace("1m", "10m"));
+    scene.activate("silent", &without("db-1"));
+    scene.rest();
+    scene.activate("silent", &without("web-1"));
+    let ended = json!(["resolved", "rule_changed"]);
+    scene.site().hurry("its label shows that it is left out", |site| states(site, "silent") == [ended.clone()]);
+
+    scene.activate("silent", &without("db-1"));
+    scene.clock.advance(HOUR);
+    let expected = [ended, json!(["silenced", null])];
+    scene.site().hurry("it is expected again", |site| states(site, "silent") == expected);
 }
 
 #[test]

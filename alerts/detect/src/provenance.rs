@@ -17,6 +17,8 @@ pub struct Example {
 pub struct Provenance {
     /// One for each host and node, and one more than [`EXAMPLES_MAX`](crate::limits::EXAMPLES_MAX) if there are more.
     pub examples: Vec<Example>,
+    /// Events from after the episode, of hosts that had events in it. The late events of others have made it hold.
+    pub later_examples: Vec<Example>,
     /// Whether the evidence may have hosts that the examples lack.
     pub lacks_examples: bool,
     /// How long its recent events took to reach a node. Members of release 0.2 do not say.

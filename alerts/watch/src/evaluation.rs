@@ -85,6 +85,13 @@ impl LogEvaluator {
         }
     }
 
+    /// Creates an evaluator for some of the blocks from `next` on. Its counts only show that their groups exist.
+    pub(crate) fn sighting(active: Arc<RuleBook>, log: LogId, next: u64) -> LogEvaluator {
+        let mut evaluator = LogEvaluator::new(active, log, next);
+        evaluator.counts.mark_as_sightings();
+        evaluator
+    }
+
     /// Switches to another log with the same rules. The counts of the previous log must have been written.
     pub fn switch_log(&mut self, log: LogId, counts: Counts, next: u64) {
         self.log = log;

@@ -7,13 +7,14 @@ use vigil_detect::limits::EXAMPLES_MAX;
 use vigil_detect::{Rule, RuleKind, RuleSet, Scratch, ValueForm, View, Window, WindowTest, finding, with_site};
 use vigil_model::common::CommonField;
 use vigil_model::limits::EPISODE_EVIDENCE_MAX;
-use vigil_model::{EventId, GroupKey, Record, Records};
-use vigil_query::Fields;
+use vigil_model::{EventId, GroupKey, Record, RecordBuilder, Records, Value};
+
 use vigil_query::common::literal_name;
+use vigil_query::{Field, Fields, Filter, Matcher};
 use vigil_respond::alerts::{AlertDetails, truncated};
 use vigil_respond::limits::{INCIDENT_HOSTS_MAX, LABEL_TEST_BYTES_MAX};
 use vigil_respond::registrar::{Detection, Events, Excerpts, Retest};
-use vigil_respond::{Case, Excerpt, HOST, Labels};
+use vigil_respond::{Case, Excerpt, HOST, Labels, OWN_LABELS};
 
 use crate::forwarded::{self, RuleEvaluator};
 use crate::{Answer, Replica, RuleBook};
@@ -167,7 +168,40 @@ impl Events for EventReader<'_> {
                 Answer::Gone => {}
             }
         }
-        outcome.unwrap_or(Retest::Gone)
+        outcome.unwrap_or_else(|| if excludes_labels(rule, case) { Retest::Excluded } else { Retest::Gone })
+    }
+}
+
+/// Whether a rule matches no event with the labels of a case, whatever its other fields are.
+fn excludes_labels(rule: &Rule, case: &Case) -> bool {
+    let mut fields = RecordBuilder::new();
+    let of_events = case.labels.iter().filter(|(name, _)| !OWN_LABELS.contains(&name.as_str()));
+    of_events.for_each(|(name, value)| fields.push(name, Value::Str(value)));
+    let mut records = Records::new();
+    let Ok(()) = records.push(&mut fields, case.episode.from, false) else { return false };
+    let Some(((_, filter), labels)) = rule.source_and_filter().zip(records.get(0)) else { return false };
+    verdict(filter, rule, labels) == Some(false)
+}
+
+/// Applies a filter to some of the fields of an event. Returns `None` if the others decide.
+fn verdict(filter: &Filter, rule: &Rule, known: Record<'_>) -> Option<bool> {
+    let of_parts = |parts: &[Filter], decisive: bool| {
+        let verdicts: Vec<_> = parts.iter().map(|part| verdict(part, rule, known)).collect();
+        if verdicts.contains(&Some(decisive)) {
+            Some(decisive)
+        } else {
+            (!verdicts.contains(&None)).then_some(!decisive)
+        }
+    };
+    match filter {
+        Filter::Not(negated) => verdict(negated, rule, known).map(|matches| !matches),
+        Filter::And(parts) => of_parts(parts, false),
+        Filter::Or(parts) => of_parts(parts, true),
+        Filter::Field { field: Field::Named(name), .. } if known.get(name).is_some() => {
+            Some(Matcher::new(&filter.clone().with_common_fields()).matches(&View::of(rule, known)))
+        }
+        Filter::All => Some(true),
+        Filter::Field { .. } | Filter::Fields { .. } => None,
     }
 }
 
@@ -236,7 +270,7 @@ fn mixed_fields(rule: &Rule) -> &[String] {
 
 #[cfg(test)]
 mod tests {
-    use vigil_model::{RecordBuilder, Timestamp, Value};
+    use vigil_model::Timestamp;
 
     use super::*;
 

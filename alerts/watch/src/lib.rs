@@ -8,6 +8,7 @@
 //! that the runtime and the simulator share them. Both only read the log for it, and write what it returns.
 
 mod absences;
+mod catch_up;
 mod episodes;
 mod evaluation;
 mod excerpts;
@@ -19,6 +20,7 @@ mod rules;
 use vigil_model::{EventId, NodeId, Records, Timestamp};
 
 pub use absences::KnownAbsences;
+pub use catch_up::CatchUp;
 pub use episodes::{DetectionRecord, Episodes, Load};
 pub use evaluation::{Body, LogEvaluator, Outbox};
 pub use excerpts::EventReader;

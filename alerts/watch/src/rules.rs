@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use vigil_detect::{Rule, RuleKind};
 use vigil_model::{Hash, Timestamp};
-use vigil_respond::registrar::{Pattern, WatchedRule, WatchedRules};
+use vigil_respond::registrar::{EarlierActivations, Pattern, WatchedRule, WatchedRules};
 
 /// When the document of a rule was activated.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -15,6 +15,8 @@ pub struct Activation {
     pub at: Timestamp,
     /// When it last became active again, if it was ever deactivated.
     pub resumed_at: Option<Timestamp>,
+    /// The activations before that since then.
+    pub earlier: EarlierActivations,
 }
 
 impl Activation {
@@ -25,7 +27,13 @@ impl Activation {
         for (at, is_active) in choices {
             let resumed_at = activation.map_or(was_deactivated.then_some(at), |earlier| earlier.resumed_at);
             was_deactivated |= !is_active;
-            activation = is_active.then_some(Activation { at, resumed_at });
+            let mut earlier = EarlierActivations::default();
+            if let Some(previous) = activation {
+                earlier = previous.earlier;
+                earlier.rotate_right(1);
+                earlier[0] = Some(previous.at);
+            }
+            activation = is_active.then_some(Activation { at, resumed_at, earlier });
         }
         activation
     }
@@ -125,7 +133,20 @@ fn watched(rule: &Rule, definition: [u8; 8], activation: Activation) -> WatchedR
             )
         }
     };
-    WatchedRule { definition, severity: rule.severity, pattern, activated: activation.at, confirms_within }
+    let span = match &rule.kind {
+        RuleKind::Match(_) => 0,
+        RuleKind::Correlation(correlation) => correlation.span,
+        RuleKind::Window(window) => window.span,
+    };
+    WatchedRule {
+        definition,
+        severity: rule.severity,
+        pattern,
+        span: Duration::from_nanos(span.unsigned_abs()),
+        activated: activation.at,
+        earlier_activations: activation.earlier,
+        confirms_within,
+    }
 }
 
 #[cfg(test)]

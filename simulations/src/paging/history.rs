@@ -227,6 +227,7 @@ impl History {
         let beat = if random.chance(25) { 10 * MINUTE } else { MINUTE };
         let members = random.pick(&[1, 2, 3, 3]);
         let mut draw = Draw { random, beat, rules: Vec::new(), routing: Routing::FIRST };
+        let mut sequels = Random::new(!seed);
         let mut steps = vec![draw.configure(4)];
         for _ in 0..draw.random.within(1..4) {
             let rule = draw.new_rule();
@@ -234,9 +235,14 @@ impl History {
         }
         steps.push(Step::Wait { beats: 8 });
         for _ in 0..draw.random.within(10..40) {
-            steps.push(draw.step());
+            let rules = draw.rules.clone();
+            let step = draw.step();
+            steps.push(step);
             if draw.random.chance(70) {
                 steps.push(draw.wait());
+            }
+            if sequels.chance(25) {
+                steps.extend(Draw::sequel(step, &rules, &mut sequels));
             }
         }
         History { members, beat, steps }
@@ -283,6 +289,47 @@ impl Draw {
             92..94 => Step::CutOff { member },
             94..98 => Step::Repair,
             _ => Step::KeepLogs { beats: self.random.pick(&[30, 432]) },
+        }
+    }
+
+    /// Returns what often follows a step, but would seldom be drawn. `rules` are those from before it.
+    fn sequel(step: Step, rules: &[Rule], random: &mut Random) -> Vec<Step> {
+        let host = random.pick(&HOSTS);
+        let pause = Step::Wait { beats: random.within(1..6).cast_signed() };
+        let take_back = |member, kind| {
+            let earlier = rules.iter().find(|rule| rule.kind == kind);
+            earlier.map_or_else(Vec::new, |rule| vec![pause, Step::Activate { member, rule: *rule }, pause])
+        };
+        match step {
+            Step::Activate { member, rule } => take_back(member, rule.kind),
+            Step::Deactivate { member, kind } => take_back(member, kind),
+            Step::Errors { host, count: 1.. } | Step::Burst { host, .. } => {
+                let Rule { kind, logic, .. } = random.pick(rules);
+                let stop = Step::Errors { host, count: 0 };
+                let raise = |rule: &Rule| Rule { logic: Logic { threshold: 1_000, ..logic }, ..*rule };
+                let mut steps = vec![pause, stop];
+                if random.chance(50) {
+                    steps.extend(
+                        rules.iter().find(|it| it.kind == kind).map(|it| Step::Activate { member: 0, rule: raise(it) }),
+                    );
+                    steps.extend(take_back(0, kind));
+                } else {
+                    steps.push(Step::Decide { member: 0, kind, decision: Decision::Resolve });
+                    steps.extend([
+                        Step::Delay { host, beats: 30 },
+                        Step::Burst { host, count: 8 },
+                        Step::Wait { beats: 35 },
+                    ]);
+                }
+                steps
+            }
+            Step::CutOff { member } => {
+                let rule = Rule { logic: Logic { excluded: None, ..rules[0].logic }, ..rules[0] };
+                let edit = Step::Activate { member: member + 1, rule };
+                let off = Step::Deactivate { member, kind: rule.kind };
+                vec![off, pause, edit, Step::Burst { host, count: 8 }, pause, Step::Repair, Step::Wait { beats: 15 }]
+            }
+            _ => Vec::new(),
         }
     }
 

@@ -18,6 +18,7 @@ pub(super) struct Judge {
     pub(super) stats: PagingStats,
     /// What the first member listed at the last check of a settled cluster.
     known: BTreeMap<IncidentId, Known>,
+    checked: Seconds,
     /// For the trace.
     shown: BTreeMap<IncidentId, String>,
     /// The rows about which the members disagreed at the last check. One of them may have been about to write.
@@ -79,6 +80,10 @@ impl Judge {
             ensure(incident.is_some(), "an incident stays listed", || row(&known.incident))?;
             incident.into_iter().try_for_each(|incident| check_change(known, incident, model, now))?;
         }
+        let was_ongoing = |it: &Incident| self.known.get(&it.id).is_some_and(|known| is_ongoing(&known.incident));
+        for incident in incidents.iter().filter(|incident| is_ongoing(incident) && !was_ongoing(incident)) {
+            check_is_news(incident, self.checked, model, now)?;
+        }
         self.remember(incidents, now);
         for incident in incidents.iter().filter(|incident| is_ongoing(incident)) {
             check_is_allowed(incident, model, now)?;
@@ -114,6 +119,7 @@ impl Judge {
     }
 
     fn remember(&mut self, incidents: &[Incident], now: Seconds) {
+        self.checked = now;
         let mut before = std::mem::take(&mut self.known);
         for incident in incidents {
             let known = before.remove(&incident.id);
@@ -168,19 +174,37 @@ impl Judge {
     }
 }
 
+/// Checks an incident that has opened, or has come back, since the last check.
+fn check_is_news(incident: &Incident, checked: Seconds, model: &Model, now: Seconds) -> CheckResult {
+    let kind = kind_of(incident);
+    let Some(active) = model.rules.get(&kind).filter(|_| !matches!(kind, Kind::Absence | Kind::Metric)) else {
+        return Ok(());
+    };
+    // An edit looks at recent events again, and so do the sides of a partition when they meet.
+    let looks_back = model.was_disturbed_since(checked) || model.last_choice(kind) + 2 * MINUTE >= checked;
+    let group = host_of(incident).filter(|_| active.rule.is_per_host());
+    let is_news = looks_back || model.has_timely_errors(&active.rule, group, checked, now);
+    ensure(is_news, "events that are too late for a page open nothing", || row(incident))
+}
+
 fn check_is_allowed(incident: &Incident, model: &Model, now: Seconds) -> CheckResult {
     let active = model.rules.get(&kind_of(incident));
     let opened = seconds(incident.case.filing.opened);
     let woke = model.decision(&incident.names, now).map_or(opened, |(_, at)| at.max(opened));
-    let is_allowed = active.is_some_and(|Active { rule, since, logic_since }| {
-        // Its last evidence may be what only the previous version has counted.
-        let woke = woke.max(*logic_since);
+    let is_allowed = active.is_some_and(|Active { rule, since, logic_since, .. }| {
         let rule = model.as_applied(*rule, opened);
-        let is_first_look = opened <= since + 2 * rule.logic.window + rule.logic.grace + 2 * MINUTE;
+        // Its last evidence may be what only the previous version has counted.
+        let allows = |group| [woke, woke.max(*logic_since)].into_iter().any(|at| model.allows(&rule, group, at, now));
+        let first_look = since + 2 * rule.logic.window + rule.logic.grace + 2 * MINUTE;
+        let may_be_nameless = |host: &&str| {
+            (opened <= first_look && model.has_lost_name(host)) || model.was_left_out_while_logs_expired(host)
+        };
         match host_of(incident) {
-            _ if !rule.is_per_host() => model.allows(&rule, None, woke, now),
-            Some(host) => model.allows(&rule, Some(host), woke, now),
-            None => rule.kind == Kind::Absence && is_first_look && HOSTS.iter().any(|host| model.has_lost_name(host)),
+            // A member that has missed a deactivation keeps the incident until the rule can judge again.
+            _ if rule.kind == Kind::Absence && opened <= *since && now <= first_look + model.beat => true,
+            _ if !rule.is_per_host() => allows(None),
+            Some(host) => allows(Some(host)),
+            None => rule.kind == Kind::Absence && HOSTS.iter().any(may_be_nameless),
         }
     });
     ensure(is_allowed, "an incident is open only for a condition that holds", || row(incident))?;

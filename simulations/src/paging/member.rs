@@ -11,7 +11,7 @@ use vigil_respond::registrar::{BlindSpots, Proposal, Source};
 use vigil_respond::{Action, ActionKind, Effect, Entry, Input, Notice, Notifier, Outcome, Recorded, Settings};
 use vigil_turns::Roster;
 use vigil_watch::{
-    Activation, Body, DetectionRecord, Episodes, EventReader, FirstSync, LogEvaluator, Outbox, RuleBook,
+    Activation, Body, CatchUp, DetectionRecord, Episodes, EventReader, FirstSync, LogEvaluator, Outbox, RuleBook,
 };
 
 use super::documents;
@@ -157,16 +157,21 @@ impl Process {
         if self.choices.len() != known_choices {
             self.change_rules(logs, now);
         }
-        for (author, seq) in arrivals[self.followed..].iter().filter(|(author, _)| *author == self.member) {
-            let block = logs.block((*author, *seq));
-            let (class, records) = match &block.content {
-                Content::Events(records) => (Class::Logs, records.clone()),
-                Content::Findings(_) | Content::Rule(..) => (Class::Findings, Arc::default()),
-            };
-            let body = Body { log: log(*author), seq: *seq as u64, class, records: &records };
-            self.evaluator.take(&body, "", block.sealed, &mut self.outbox);
-        }
+        let member = self.member;
+        let own = arrivals[self.followed..].iter().filter(|(author, _)| *author == member);
+        own.for_each(|(_, seq)| self.evaluate(*seq, logs));
         self.followed = arrivals.len();
+    }
+
+    /// Evaluates the rules on a block of its own.
+    fn evaluate(&mut self, seq: usize, logs: &Logs) {
+        let block = logs.block((self.member, seq));
+        let (class, records) = match &block.content {
+            Content::Events(records) => (Class::Logs, records.clone()),
+            Content::Findings(_) | Content::Rule(..) => (Class::Findings, Arc::default()),
+        };
+        let body = Body { log: log(self.member), seq: seq as u64, class, records: &records };
+        self.evaluator.take(&body, "", block.sealed, &mut self.outbox);
     }
 
     fn read_findings(&mut self, place: Place, logs: &Logs, now: Timestamp) {
@@ -183,7 +188,7 @@ impl Process {
                     self.notifier.apply(Input::Entry(id, entry), now);
                 }
             } else {
-                let action = Action::read(&record).ok().flatten().expect("the other records are actions");
+                let action = Action::read(&record).expect("it is well-formed").expect("the other records are actions");
                 let is_sent = matches!(action.kind, ActionKind::Sent(_));
                 if !is_starting || !is_sent || self.mutant != Some(Mutant::ForgottenRecipients) {
                     self.notifier.apply(Input::Action(Recorded { record: id, action }), now);
@@ -201,15 +206,25 @@ impl Process {
         } else {
             episodes.reads_from(now)
         };
+        let mut catch_up = CatchUp::between(self.episodes.book(), &book, now).filter(|_| self.followed > 0);
         for place in &logs.arrivals[self.member] {
             let block = logs.block(*place);
             let (Content::Findings(records), true) = (&block.content, block.sealed >= from) else { continue };
-            let found = records.iter().flatten().filter_map(|record| DetectionRecord::read(&record, node(place.0)));
-            found.for_each(|record| episodes.replay(&record, logs, now));
+            for record in records.iter().flatten().filter_map(|record| DetectionRecord::read(&record, node(place.0))) {
+                episodes.replay(&record, logs, now);
+                catch_up.iter_mut().for_each(|catch_up| catch_up.note(&record));
+            }
         }
         self.episodes = episodes;
         self.evaluator.finish(now, &mut self.outbox);
-        self.evaluator = LogEvaluator::new(book.clone(), log(self.member), self.evaluator.next());
+        let next = self.evaluator.next();
+        let sealed = |seq| Some(logs.block((self.member, seq as usize)).sealed);
+        if let Some(evaluator) = catch_up.and_then(|catch_up| catch_up.evaluator(log(self.member), next, sealed)) {
+            self.evaluator = evaluator;
+            (self.evaluator.first_unseen()..next).for_each(|seq| self.evaluate(seq as usize, logs));
+            self.evaluator.finish(now, &mut self.outbox);
+        }
+        self.evaluator = LogEvaluator::new(book.clone(), log(self.member), next);
         self.notifier.set_rules(book.watched.clone(), now);
         self.metric_alerts
             .set_rule(self.choices.values().rfind(|(kind, _)| *kind == Kind::Metric).and_then(|(_, rule)| *rule), now);

@@ -36,6 +36,8 @@ pub(super) struct Active {
     pub(super) since: Seconds,
     /// Since when it has had this logic.
     pub(super) logic_since: Seconds,
+    /// Since when it has counted the same events in the same way. A threshold or a timing may have changed.
+    counts_since: Seconds,
 }
 
 /// The reason why there must be an incident.
@@ -66,6 +68,8 @@ pub(super) struct Model {
     pub(super) logs_expired_until: Seconds,
     /// When the last partition or outage ended; the far future during one.
     pub(super) whole_since: Seconds,
+    /// When the last one began that found the cluster settled.
+    disturbed_since: Seconds,
 }
 
 impl Model {
@@ -85,6 +89,7 @@ impl Model {
             restarted: NEVER,
             logs_expired_until: NEVER,
             whole_since: NEVER,
+            disturbed_since: NEVER,
         }
     }
 
@@ -102,7 +107,12 @@ impl Model {
             before.rule.logic == rule.logic && (kind != Kind::Metric || before.rule.level == rule.level)
         };
         let logic_since = before.filter(is_alike).map_or(now, |before| before.logic_since);
-        self.rules.insert(kind, Active { rule, since, logic_since });
+        let counting = |Logic { excluded, by_host, window, is_sliding, .. }| (excluded, by_host, window, is_sliding);
+        let keeps_counts = |before: &Active| {
+            matches!(kind, Kind::Count | Kind::Condition) && counting(before.rule.logic) == counting(rule.logic)
+        };
+        let counts_since = before.filter(keeps_counts).map_or(logic_since, |before| before.counts_since);
+        self.rules.insert(kind, Active { rule, since, logic_since, counts_since });
     }
 
     pub(super) fn configure(&mut self, routing: Routing, now: Seconds) {
@@ -112,6 +122,9 @@ impl Model {
     }
 
     pub(super) fn note_cluster(&mut self, is_whole: bool, now: Seconds) {
+        if !is_whole && self.is_settled(now) {
+            self.disturbed_since = now;
+        }
         self.whole_since = if is_whole { self.whole_since.min(now) } else { -NEVER };
     }
 
@@ -154,7 +167,7 @@ impl Model {
 
     /// Returns the latest reason for an incident that every member must have noticed by now.
     pub(super) fn demand(&self, active: &Active, group: Group, now: Seconds) -> Option<Demand> {
-        let Active { rule, logic_since, .. } = active;
+        let Active { rule, logic_since, counts_since, .. } = active;
         if rule.kind == Kind::Absence {
             return self.demand_for_silent_host(active, group, now);
         }
@@ -163,6 +176,9 @@ impl Model {
             if rule.kind == Kind::Sigma { (self.beat, 1) } else { (logic.window, logic.threshold) };
         // Events count for the rule that is in force when they arrive, and only if they are not too late.
         let known_by = now - shared_within(window);
+        if known_by < *logic_since {
+            return None;
+        }
         // A metric rule sees only the present, and begins `for` anew under another name or in a new process.
         let last_choice = self.last_choice(rule.kind);
         let is_visible = |batch: &Batch| {
@@ -171,11 +187,15 @@ impl Model {
         let counts = |batch: &&Batch| {
             let is_punctual = batch.arrived - batch.at + shared_within(window) + window < Routing::PAGE_WITHIN
                 || batch.arrived == batch.at;
+            // An edit raises incidents about the events of the last window, unless they are too old for a page.
+            let is_recent_for_rule =
+                batch.at + window > *logic_since && shared_within(window) + 2 * window < Routing::PAGE_WITHIN;
             batch.errors > 0
                 && is_punctual
                 && is_visible(batch)
-                && (*logic_since..=known_by).contains(&batch.arrived)
-                && !self.was_disturbed_since(batch.at)
+                && (*counts_since..=known_by).contains(&batch.arrived)
+                && (batch.arrived >= *logic_since || (is_recent_for_rule && !self.was_disturbed_since(batch.at)))
+                && (!self.was_disturbed_since(batch.at) || self.outlasts_disturbance(rule.kind, batch))
         };
         let in_window = |start: Seconds| self.batches(rule, group, start..start + window).filter(counts);
         let holds = |start: Seconds| in_window(start).map(|batch| batch.errors).sum::<u64>() >= threshold;
@@ -186,6 +206,10 @@ impl Model {
         let starts = (0..=looks_back / window).map(|back| (now / window - back) * window);
         let hold = if rule.kind.ends_by_itself() { logic.hold } else { 0 };
         let start = starts.into_iter().find(|start| (0..=hold).all(|back| holds(start - back * window)))?;
+        // A longer `keep_firing_for` does not bring back what has ended.
+        if rule.kind.ends_by_itself() && start + window < *logic_since {
+            return None;
+        }
         let hosts = in_window(start).map(|batch| batch.host).collect();
         if !rule.kind.ends_by_itself() {
             return Some(Demand { evidence: start, until: start + resolve_after, hosts });
@@ -198,16 +222,38 @@ impl Model {
         Some(Demand { evidence: start, until: start + (2 + logic.keep) * window + delay, hosts })
     }
 
+    /// Whether events from the time of a partition or an outage must still have an incident afterwards. Their member
+    /// applies the rules that it has missed to its last minutes.
+    fn outlasts_disturbance(&self, kind: Kind, batch: &Batch) -> bool {
+        let is_caught_up = self.last_choice(kind) + MINUTE < self.disturbed_since
+            || batch.arrived + Routing::PAGE_WITHIN > self.whole_since + MINUTE;
+        !kind.ends_by_itself() && batch.arrived == batch.at && is_caught_up
+    }
+
+    /// Whether errors have arrived since a time that may be early enough for a page.
+    pub(super) fn has_timely_errors(&self, rule: &Rule, group: Group, since: Seconds, now: Seconds) -> bool {
+        let Logic { window, hold, .. } = rule.logic;
+        let longest_delay = Routing::PAGE_WITHIN + (2 + hold) * window;
+        let since = since - (2 + hold) * window - 2 * MINUTE;
+        let mut batches = self.batches(rule, group, since - longest_delay..now + 1);
+        batches.any(|batch| batch.errors > 0 && batch.arrived >= since && batch.arrived - batch.at <= longest_delay)
+    }
+
     fn demand_for_silent_host(&self, active: &Active, group: Group, now: Seconds) -> Option<Demand> {
-        let Active { rule, since, logic_since } = *active;
+        let Active { rule, since, .. } = *active;
         let logic = rule.logic;
         let last = self.batches(&rule, group, now - logic.remember..now + 1).rfind(|batch| batch.has_heartbeat)?;
         // A host that an earlier version has counted is still expected.
         let counted_by = self.choices.iter().rfind(|(at, kind, _)| *kind == rule.kind && *at <= last.arrived);
         let was_counted = counted_by.and_then(|(.., rule)| *rule).is_some_and(|rule| rule.logic.excluded != group);
-        let is_expected =
-            was_counted && last.at >= since && last.arrived == last.at && !self.was_disturbed_since(last.at);
-        let silent_since = last.at.max(logic_since).max(self.restarted);
+        // Only its events could show that a later version includes it again.
+        let is_forgotten = last.at <= self.logs_expired_until && self.was_left_out_while_logs_expired(last.host);
+        let is_expected = was_counted
+            && !is_forgotten
+            && last.at >= since
+            && last.arrived == last.at
+            && !self.was_disturbed_since(last.at);
+        let silent_since = last.at.max(self.last_choice(rule.kind)).max(self.restarted);
         let is_noticed = now >= silent_since + 2 * logic.window + logic.grace + MINUTE + shared_within(logic.window);
         let until = now.min(last.at + logic.remember - 2 * logic.window) + 1;
         (is_expected && is_noticed).then(|| Demand {
@@ -233,6 +279,12 @@ impl Model {
     /// Whether a host has been silent for longer than the logs are kept, so that a new incident cannot know its name.
     pub(super) fn has_lost_name(&self, host: &str) -> bool {
         self.logs_expired_until > 0 && !self.has_heartbeat_since(host, self.logs_expired_until)
+    }
+
+    /// Whether a version of the absence rule has left out a host whose counted events may have expired.
+    pub(super) fn was_left_out_while_logs_expired(&self, host: &str) -> bool {
+        let leaves_out = |rule: &Rule| rule.kind == Kind::Absence && rule.logic.excluded == Some(host);
+        self.logs_expired_until > 0 && self.choices.iter().any(|(.., rule)| rule.as_ref().is_some_and(leaves_out))
     }
 
     /// Whether an incident may be ongoing. `woke` is when it was opened, or a person last gave it back.
@@ -279,7 +331,12 @@ impl Model {
             && now <= self.last_choice(rule.kind).max(self.restarted).max(self.whole_since) + held_for
     }
 
-    fn last_choice(&self, kind: Kind) -> Seconds {
+    /// Whether two edits were made in one second since a time, so that members knew them in different orders.
+    pub(super) fn has_concurrent_edits(&self, since: Seconds) -> bool {
+        self.choices.windows(2).any(|pair| pair[0].0 >= since && pair[0].0 == pair[1].0)
+    }
+
+    pub(super) fn last_choice(&self, kind: Kind) -> Seconds {
         self.choices.iter().rfind(|(_, of, _)| *of == kind).map_or(NEVER, |(at, ..)| *at)
     }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use vigil_model::IncidentId;
 use vigil_respond::{Incident, State, Status};
 
-use super::history::{DAY, Decision, HOUR, Kind, LAST_RESORT, MINUTE, PEOPLE, Routing, Seconds, Target};
+use super::history::{DAY, Decision, HOUR, Kind, LAST_RESORT, Logic, MINUTE, PEOPLE, Routing, Rule, Seconds, Target};
 use super::judge::{host_of, is_ongoing, kind_of, row};
 use super::member::Page;
 use super::model::Model;
@@ -14,6 +14,9 @@ use crate::checkers::{CheckResult, ensure};
 
 /// The time in which a decision or a silence reaches all members.
 const SPREADS_WITHIN: Seconds = 3;
+
+/// Stands for a silent host whose events had expired before its incident was opened.
+const NAMELESS: &str = "";
 
 type Hosts = BTreeSet<&'static str>;
 
@@ -24,6 +27,8 @@ pub(super) struct Heard {
     last: BTreeMap<(IncidentId, String), (Seconds, Status)>,
     /// The incidents that have fired in each thread of a receiver, until that is closed.
     open_threads: BTreeMap<(String, String), BTreeSet<IncidentId>>,
+    /// When a receiver last heard in a thread in which an incident has fired.
+    reminded: BTreeMap<(IncidentId, String), Seconds>,
     /// Where each incident has been owed at every check since a time.
     owed: BTreeMap<IncidentId, (Target, Seconds)>,
     /// Since when each has been seen to be over.
@@ -60,7 +65,12 @@ impl Heard {
         if let Some(host) = host_of(incident).filter(|_| is_per_host) {
             return ([host].into(), [host].into());
         }
-        let possible = model.failing_hosts(seconds(incident.case.episode.from) - 3 * model.beat);
+        if kind_of(incident) == Kind::Absence {
+            return ([NAMELESS].into(), [NAMELESS].into());
+        }
+        // Late events may bridge the gap to an earlier episode of a rule that keeps firing.
+        let beats_before = if kind_of(incident) == Kind::Condition { 30 } else { 6 };
+        let possible = model.failing_hosts(seconds(incident.case.episode.from) - beats_before * model.beat);
         (self.hosts.get(&incident.id).cloned().unwrap_or_default(), possible)
     }
 
@@ -79,18 +89,31 @@ impl Heard {
     /// Takes a notification. `incidents` are those that its sender lists.
     pub(super) fn hear(&mut self, page: &Page, incidents: &[Incident], model: &Model, now: Seconds) -> CheckResult {
         let mut is_news = false;
+        let mut new_reasons = Vec::new();
         for member in &page.notice.members {
             let incident =
                 incidents.iter().find(|it| it.names.contains(&member.incidents[0])).expect("its sender lists it");
             if member.status == Status::Firing && model.is_settled(now) {
                 self.check_page(incident, &page.receiver, model, now)?;
             }
+            new_reasons.extend(member.reason.filter(|_| self.knows_it_fires(incident, &page.receiver)));
             is_news |= self.is_news(incident, member.status, &page.receiver, model, now);
             self.last.insert((incident.id, page.receiver.clone()), (now, member.status));
         }
+        let may_be_unaware = model.was_disturbed_since(seconds(page.notice.from));
+        let has_new_reason = page.notice.reason.is_none_or(|reason| new_reasons.contains(&reason));
+        ensure(
+            has_new_reason || new_reasons.is_empty() || may_be_unaware,
+            "an end is told with its own reason",
+            || format!("{} hears {:?} for {new_reasons:?}", page.receiver, page.notice.reason),
+        )?;
         let thread = (page.receiver.clone(), page.notice.thread.clone());
         match page.notice.status {
-            Status::Firing => self.open_threads.entry(thread).or_default().extend(&page.notice.incidents),
+            Status::Firing => {
+                let fired = self.open_threads.entry(thread).or_default();
+                fired.extend(&page.notice.incidents);
+                self.reminded.extend(fired.iter().map(|id| ((*id, page.receiver.clone()), now)));
+            }
             Status::Resolved => _ = self.open_threads.remove(&thread),
             Status::Acknowledged => {}
         }
@@ -101,16 +124,21 @@ impl Heard {
 
     fn is_news(&self, incident: &Incident, status: Status, receiver: &str, model: &Model, now: Seconds) -> bool {
         let Some((at, heard)) = self.last(incident, receiver) else { return true };
-        let is_reminder = status == Status::Firing && now >= at + model.routing.repeat_interval - MINUTE;
+        // An escalation goes on through a relapse, and begins its next round as planned.
+        let is_escalated = incident.case.reopenings() > 0 && (PEOPLE.contains(&receiver) || receiver == LAST_RESORT);
+        let since = if is_escalated { seconds(incident.case.filing.opened) } else { at };
+        let is_reminder = status == Status::Firing && now >= since + model.routing.repeat_interval - MINUTE;
         let is_decided = model.decision(&incident.names, now).is_some_and(|(_, decided)| decided >= at);
-        // Each side of a partition has had a thread, and both are closed.
-        let may_have_two_threads =
-            status == Status::Resolved && model.was_disturbed_since(seconds(incident.case.filing.opened));
+        // Each side of a partition has had a thread, or the receiver was not told the end of one. Both are closed.
+        let opened = seconds(incident.case.filing.opened);
+        let may_have_two_threads = status == Status::Resolved
+            && (model.was_disturbed_since(opened) || !model.has_wanted_resolutions_since(receiver, opened));
         heard != status
             || may_have_two_threads
             || is_reminder
             || is_decided
             || model.configured >= at
+            || model.has_concurrent_edits(now - MINUTE)
             || model.was_disturbed_since(at)
     }
 
@@ -120,6 +148,15 @@ impl Heard {
         let decision = model.decision(&incident.names, now).filter(|(_, at)| now >= at + SPREADS_WITHIN);
         let is_acknowledged = matches!(decision, Some((Decision::Acknowledge { .. }, _)));
         ensure(!is_acknowledged || is_relapse, "nobody is paged about an acknowledged incident", what)?;
+        // It may end before the judge sees it.
+        if let Some((active, host)) = model.rules.get(&Kind::Absence).zip(host_of(incident))
+            && kind_of(incident) == Kind::Absence
+            && !model.was_disturbed_since(seconds(incident.case.filing.opened))
+            && self.last(incident, receiver).is_none()
+        {
+            let rule = Rule { logic: Logic { excluded: None, ..active.rule.logic }, ..active.rule };
+            ensure(model.allows(&rule, Some(host), now, now), "nobody is paged about a host that sends", what)?;
+        }
         let (_, possible) = self.hosts(incident, model);
         ensure(
             !model.is_silenced(kind_of(incident), &possible, SPREADS_WITHIN, now),
@@ -196,12 +233,18 @@ impl Heard {
                 what,
             );
         };
+        // One side of a partition may have ended a part of it, while another part goes on in the same thread.
+        let fires =
+            |name: &IncidentId| matches!(self.last.get(&(*name, receiver.to_owned())), Some((_, Status::Firing)));
+        let knows_a_part =
+            model.was_disturbed_since(seconds(incident.case.filing.opened)) && incident.names.iter().any(fires);
         ensure(
-            waited < 0 || self.knows_it_fires(incident, receiver),
+            waited < 0 || self.knows_it_fires(incident, receiver) || knows_a_part,
             "an open incident is told as soon as nothing mutes it",
             what,
         )?;
-        let last = self.last(incident, receiver).map_or(since, |(at, _)| at.max(since));
+        let reminders = incident.names.iter().filter_map(|name| self.reminded.get(&(*name, receiver.to_owned())));
+        let last = reminders.copied().fold(since, Seconds::max);
         ensure(
             now < last + model.routing.repeat_interval + told_within(model),
             "an unanswered incident is told again",

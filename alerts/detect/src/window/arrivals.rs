@@ -6,6 +6,8 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use vigil_model::GroupKey;
+
 use super::Partial;
 use super::tally::tree;
 use crate::limits::EXAMPLES_MAX;
@@ -18,12 +20,34 @@ const RECENT_WINDOWS: i64 = 16;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Arrivals {
-    /// The latest example of each host and node, with its window.
-    examples: Vec<(i64, Example)>,
+    /// One for each host and node.
+    senders: Vec<Sender>,
     /// The greatest delay in seconds, for each window with events that were not punctual.
     delays: BTreeMap<i64, u32>,
     /// The last window that a member of release 0.2 has counted. It names neither hosts nor delays.
     last_undescribed: Option<i64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Sender {
+    /// The last window with its events.
+    last: i64,
+    /// An event of that window.
+    example: Example,
+    /// Bit `n` is set if it has events in the window `last - n`.
+    windows: u64,
+}
+
+impl Sender {
+    fn joined(self, other: Sender) -> Sender {
+        let (earlier, later) = (self.min(other), self.max(other));
+        let distance = u32::try_from(later.last.abs_diff(earlier.last)).unwrap_or(u32::MAX);
+        Sender { windows: later.windows | earlier.windows.unbounded_shl(distance), ..later }
+    }
+
+    fn has_events_in(&self, windows: &RangeInclusive<i64>) -> bool {
+        (0..u64::BITS).any(|back| self.windows >> back & 1 == 1 && windows.contains(&(self.last - i64::from(back))))
+    }
 }
 
 impl Arrivals {
@@ -40,18 +64,19 @@ impl Arrivals {
     }
 
     fn add_example(&mut self, number: i64, example: Example) {
-        let sender = |example: &Example| (example.host, example.event.log.node);
-        match self.examples.binary_search_by_key(&sender(&example), |(_, known)| sender(known)) {
-            Ok(at) => self.examples[at] = self.examples[at].max((number, example)),
+        let key = |sender: &Sender| (sender.example.host, sender.example.event.log.node);
+        let sender = Sender { last: number, example, windows: 1 };
+        match self.senders.binary_search_by_key(&key(&sender), key) {
+            Ok(at) => self.senders[at] = self.senders[at].joined(sender),
             Err(at) => {
-                self.examples.reserve_exact(1);
-                self.examples.insert(at, (number, example));
+                self.senders.reserve_exact(1);
+                self.senders.insert(at, sender);
             }
         }
-        if self.examples.len() > EXAMPLES_MAX + 1
-            && let Some(oldest) = self.examples.iter().min().copied()
+        if self.senders.len() > EXAMPLES_MAX + 1
+            && let Some(oldest) = self.senders.iter().min().copied()
         {
-            self.examples.retain(|known| *known != oldest);
+            self.senders.retain(|known| *known != oldest);
         }
     }
 
@@ -60,13 +85,16 @@ impl Arrivals {
     pub(super) fn provenance(&self, windows: RangeInclusive<i64>, seen_until: i64) -> Provenance {
         let (first, last) = windows.into_inner();
         let is_undescribed = self.last_undescribed >= Some(first);
-        let examples = self.examples.iter().filter(|(number, _)| (first..=seen_until).contains(number));
-        let has_later_examples = self.examples.iter().any(|(number, _)| *number > seen_until);
+        let current = self.senders.iter().filter(|sender| (first..=seen_until).contains(&sender.last));
+        let later = || self.senders.iter().filter(|sender| sender.last > seen_until);
+        let names_host = |sender: &&Sender| sender.example.host != GroupKey::default();
+        let of_its_hosts = later().filter(names_host).filter(|sender| sender.has_events_in(&(first..=last)));
         let recent = first.max(last.saturating_sub(RECENT_WINDOWS))..=last;
         let delay_s = self.delays.range(recent).map(|(_, delay_s)| *delay_s).max().unwrap_or(0);
         Provenance {
-            examples: examples.map(|(_, example)| *example).collect(),
-            lacks_examples: is_undescribed || has_later_examples,
+            examples: current.map(|sender| sender.example).collect(),
+            later_examples: of_its_hosts.map(|sender| sender.example).collect(),
+            lacks_examples: is_undescribed || later().next().is_some(),
             delay: (self.last_undescribed < Some(last)).then(|| Duration::from_secs(delay_s.into())),
             is_inherited: false,
         }
@@ -75,11 +103,11 @@ impl Arrivals {
     /// Evicts what concerns the windows before `number`.
     pub(super) fn forget(&mut self, number: i64) {
         self.delays = self.delays.split_off(&number);
-        self.examples.retain(|(last, _)| *last >= number);
+        self.senders.retain(|sender| sender.last >= number);
     }
 
     /// Returns its approximate heap size in bytes.
     pub(super) fn weight(&self) -> usize {
-        size_of_val(&self.examples[..]) + tree(self.delays.len(), size_of::<(i64, u32)>())
+        size_of_val(&self.senders[..]) + tree(self.delays.len(), size_of::<(i64, u32)>())
     }
 }

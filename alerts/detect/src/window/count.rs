@@ -109,6 +109,11 @@ impl Counts {
         counts
     }
 
+    /// Has its partials pass for those of another version of their rules, from which only the groups are taken.
+    pub fn mark_as_sightings(&mut self) {
+        self.rules.values_mut().for_each(|rule| rule.counted = rule.counted.map(|byte| !byte));
+    }
+
     /// Counts one event for a rule whose source and filter it matches. `event` resolves the field names that rules use.
     /// `received` is when this node accepted it (its block's time); it replaces an event time more than ten minutes
     /// ahead.

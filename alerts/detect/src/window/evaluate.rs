@@ -11,6 +11,7 @@ use vigil_model::{Episode, EventId, GroupKey, NodeId, Severity, Timestamp};
 use super::anomaly::Replay;
 use super::episodes::Bounds;
 use super::gather::Gather;
+use super::outage::Lags;
 use super::outlier::{self, Outliers};
 use super::series::Series;
 use super::{DAY, Learning, Observation, Outage, Partial, Timeline, WRITE_WITHIN};
@@ -30,6 +31,7 @@ const GROUPS_MIN: usize = 16;
 pub struct Windows {
     rules: BTreeMap<String, RuleState>,
     now: Timestamp,
+    lags: Lags,
     /// The approximate memory use of all rules, and their budget.
     bytes: usize,
     bytes_max: usize,
@@ -52,7 +54,7 @@ pub(super) struct Plan {
     pub(super) counted_from: i64,
     counted: [u8; 8],
     gather: Gather,
-    /// The latest outage of this node, if the rule would mistake it for an absence.
+    /// The latest outage of this node, if the rule would mistake it for an absence or a recovery.
     outage: Option<Outage>,
 }
 
@@ -93,7 +95,7 @@ impl Windows {
     /// Like [`Windows::new`], with a budget of about `bytes` for all rules together.
     pub fn with_memory(rules: &[Rule], now: Timestamp, bytes: usize) -> Windows {
         let judged = rules.iter().filter_map(|rule| Some((rule.id.clone(), RuleState::new(Plan::of(rule)?, now))));
-        Windows { rules: judged.collect(), now, bytes: 0, bytes_max: bytes }
+        Windows { rules: judged.collect(), now, lags: Lags::default(), bytes: 0, bytes_max: bytes }
     }
 
     /// Returns the approximate memory use of the counts.
@@ -182,7 +184,8 @@ impl Windows {
     /// everything it wrote has arrived; for this node that is `now`.
     pub fn judge(&mut self, now: Timestamp, last_seen: &BTreeMap<NodeId, Timestamp>) -> Vec<Episode> {
         self.now = self.now.max(now);
-        let changed = self.rules.values_mut().flat_map(|judged| judged.judge(now, last_seen)).collect();
+        self.lags.update(last_seen, now);
+        let changed = self.rules.values_mut().flat_map(|judged| judged.judge(now, last_seen, &self.lags)).collect();
         self.recount_bytes();
         changed
     }
@@ -204,9 +207,9 @@ impl Windows {
         }
     }
 
-    /// Delays the rules about absence until their grace period has passed after an outage of this node.
+    /// Delays absences and recoveries until the grace period of their rules has passed after an outage of this node.
     pub fn note_outage(&mut self, outage: Outage) {
-        for plan in self.rules.values_mut().map(|judged| &mut judged.plan).filter(|plan| plan.detects_absence) {
+        for plan in self.rules.values_mut().map(|judged| &mut judged.plan).filter(|plan| plan.heeds_outages()) {
             // Shippers may not have caught up since the previous one.
             let continued = plan.outage.filter(|earlier| earlier.affects(outage.from, plan.window.grace));
             plan.outage = Some(Outage { from: continued.unwrap_or(outage).from, ..outage });
@@ -215,7 +218,8 @@ impl Windows {
 
     /// Takes over the outages that the evaluator of the previous rules knew.
     pub fn inherit_outages(&mut self, previous: &Windows) {
-        for (rule, judged) in self.rules.iter_mut().filter(|(_, judged)| judged.plan.detects_absence) {
+        self.lags.clone_from(&previous.lags);
+        for (rule, judged) in self.rules.iter_mut().filter(|(_, judged)| judged.plan.heeds_outages()) {
             judged.plan.outage = previous.rules.get(rule).and_then(|previous| previous.plan.outage);
         }
     }
@@ -384,7 +388,10 @@ impl RuleState {
         self.charged.range((author, self.plan.complete(now))..=(author, i64::MAX)).map(|(_, bytes)| bytes).sum()
     }
 
-    fn judge(&mut self, now: Timestamp, last_seen: &BTreeMap<NodeId, Timestamp>) -> Vec<Episode> {
+    fn judge(&mut self, now: Timestamp, last_seen: &BTreeMap<NodeId, Timestamp>, lags: &Lags) -> Vec<Episode> {
+        let Plan { window: Window { timing, grace, .. }, outage, .. } = self.plan;
+        let before_backlogs = timing.and_then(|_| lags.before_backlogs(last_seen, outage, now, grace));
+        let heard_in_full = before_backlogs.as_ref().unwrap_or(last_seen);
         let complete = self.plan.complete(now);
         let is_over = complete > self.complete;
         self.complete = complete.max(self.complete);
@@ -413,7 +420,7 @@ impl RuleState {
                 None => visits && self.plan.window.test.is_shortfall(),
             };
             if may_end {
-                series.note_endings(&self.plan, self.floor.max(judged_from), self.complete, last_seen);
+                series.note_endings(&self.plan, self.floor.max(judged_from), self.complete, heard_in_full);
             }
             if visits || may_end || !self.plan.only_grows {
                 changed.extend(series.take_changed(&self.plan, reported_from, last_seen));
@@ -536,6 +543,11 @@ impl Plan {
         })
     }
 
+    /// Whether it concludes something from a lack of events: an absence, or that a condition is over.
+    fn heeds_outages(&self) -> bool {
+        self.detects_absence || self.window.timing.is_some()
+    }
+
     /// Returns the window that contains a time.
     fn number(&self, time: Timestamp) -> i64 {
         time.0.div_euclid(self.window.span)
@@ -554,7 +566,7 @@ impl Plan {
 
     /// Returns the last window that has ended, including its grace period.
     fn complete(&self, now: Timestamp) -> i64 {
-        let outage = self.outage.filter(|outage| outage.affects(now, self.window.grace));
+        let outage = self.outage.filter(|outage| self.detects_absence && outage.affects(now, self.window.grace));
         let received_until = outage.map_or(now, |outage| outage.from);
         received_until.0.saturating_sub(self.window.grace).div_euclid(self.window.span) - 1
     }

@@ -138,6 +138,9 @@ impl Series {
     /// Notes that another version of the rule has counted events in a window.
     pub(super) fn inherit(&mut self, number: i64) {
         self.inherited_until = self.inherited_until.max(Some(number));
+        // The last counts of that version may arrive after this one has taken their windows for empty.
+        let first_refuted = self.held.keys().next().filter(|first| **first <= number);
+        self.next = first_refuted.map_or(self.next, |first| self.next.min(*first));
         self.held = self.held.split_off(&(number + 1));
     }
 

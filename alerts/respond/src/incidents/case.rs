@@ -274,10 +274,12 @@ impl Case {
         let names: Vec<IncidentId> = joined.names().chain(older.names()).collect();
 
         // The id stays that of the first record which was not historical, because people may have been told that one.
-        let seniority = |case: &Case| (case.late, case.filing.opened, case.episode.id);
-        if seniority(&older) < seniority(&joined) {
+        if older.seniority() < joined.seniority() {
             joined.episode.id = older.episode.id;
             joined.filing.opened = older.filing.opened;
+            if older.is_of_log_rule() {
+                joined.episode.title.clone_from(&older.episode.title);
+            }
         }
         joined.episode.aliases.clear();
         joined.add_aliases(names);
@@ -303,10 +305,15 @@ impl Case {
         joined
     }
 
+    fn seniority(&self) -> impl Ord + use<'_> {
+        (self.late, self.filing.opened, self.episode.id, self.is_of_log_rule().then_some(&self.episode.title))
+    }
+
     /// Later evidence undoes an end, and an end follows its evidence. The rest only breaks ties.
     fn recency(&self) -> impl Ord + use<'_> {
         let Episode { due, rule, group, title, severity, unheard, .. } = &self.episode;
         let severity = self.alert.as_ref().map(|_| severity);
+        let title = (!self.is_of_log_rule()).then_some(title);
         let tie = (rule, group, title, severity, unheard, &self.description, self.has_more_hosts);
         (due, self.ending, self.filing.stated, tie)
     }

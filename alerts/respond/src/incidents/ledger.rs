@@ -61,21 +61,25 @@ struct Filed {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Extent {
     due: Timestamp,
+    /// Whether it has ended after that evidence.
+    has_ended: bool,
     count: u64,
     aliases: usize,
 }
 
 impl Extent {
     fn of(case: &Case) -> Extent {
-        Extent { due: case.episode.due, count: case.episode.count, aliases: case.episode.aliases.len() }
+        Extent {
+            due: case.episode.due,
+            has_ended: case.ending.end().is_some(),
+            count: case.episode.count,
+            aliases: case.episode.aliases.len(),
+        }
     }
 
     fn max(self, other: Extent) -> Extent {
-        Extent {
-            due: self.due.max(other.due),
-            count: self.count.max(other.count),
-            aliases: self.aliases.max(other.aliases),
-        }
+        let (due, has_ended) = (self.due, self.has_ended).max((other.due, other.has_ended));
+        Extent { due, has_ended, count: self.count.max(other.count), aliases: self.aliases.max(other.aliases) }
     }
 }
 
@@ -354,7 +358,8 @@ impl Ledger {
     pub(crate) fn contradicts_records(&self, case: &Case, resolved_at: Option<Timestamp>) -> bool {
         let Some(Filed { recorded, .. }) = self.filed.get(&case.episode.id) else { return false };
         let has_reopened = resolved_at.is_some_and(|at| (recorded.due..case.episode.due).contains(&at));
-        has_reopened || case.episode.aliases.len() > recorded.aliases
+        let has_undone_end = recorded.has_ended && case.ending.end().is_none();
+        has_reopened || has_undone_end || case.episode.aliases.len() > recorded.aliases
     }
 
     /// Returns the records from which all incidents can be read again.

@@ -30,6 +30,7 @@ impl Notifier {
         }
 
         let mut notice = Box::new(render::notice(&notice_record, &notification.incidents, &self.settings));
+        notice.reason = notice.reason.map(|of_all| notification.reason.unwrap_or(of_all));
         notice.reopens = self.reopens(&notice_record, now);
         let names = notification.incidents.iter().flat_map(|incident| incident.names.iter());
         let first = self.incidents.name_at(names, &notice_record.thread, &notice_record.via).map(str::to_owned);
@@ -69,9 +70,11 @@ impl Notifier {
         notification: &PendingNotification<'_>,
         now: Timestamp,
     ) -> Vec<NotifiedIncident> {
+        // A member that is out of reach may have told the end of a known one, and must learn that it has to do so again.
+        let reaches_all = self.roster.iter().all(|roster| self.reachable_peers().count() + 1 >= roster.members.len());
         let mut notified = Vec::new();
         for incident in &notification.incidents {
-            if notification.known.contains(&incident.id) {
+            if reaches_all && notification.known.contains(&incident.id) {
                 continue;
             }
             // Keeps `as_of` monotonic even if evidence was erased since the last notification.

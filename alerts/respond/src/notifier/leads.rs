@@ -15,6 +15,9 @@ use crate::limits::recent_since;
 use crate::notice::Status;
 use crate::settings::{Destination, Settings};
 
+/// Milliseconds for which a receiver that has long failed is tried each time.
+const LATER_TRIES_FOR: i64 = 5 * 60_000;
+
 impl Survey {
     pub(super) fn add_to_topics(
         &mut self,
@@ -199,18 +202,30 @@ impl Notifier {
             kind == NotificationKind::First && has_relapsed_since(incident, last) && last.is_some_and(goes_on);
         match lead.refine(kind, &self.settings, now) {
             NotificationKind::Nothing(Suppression::Paged) if corrects_resolution => NotificationKind::First,
-            NotificationKind::First if self.has_given_up(incident, receiver, last, now) => {
+            NotificationKind::First if self.is_resting(incident, receiver, lead, last, now) => {
                 NotificationKind::Nothing(Suppression::GivenUp)
             }
             kind => kind,
         }
     }
 
-    /// Whether a receiver has been tried in vain for too long, and the incident has had no news meanwhile.
-    fn has_given_up(&self, incident: &Incident, receiver: &str, last: Option<LastNotified>, now: Timestamp) -> bool {
-        let since = last.map_or(Timestamp::MIN, |last| last.at);
-        let first_try = self.incidents.first_tried_after(&incident.names, receiver, since);
-        first_try.is_some_and(|at| now > at.max(incident.fresh).plus_millis(self.settings.retried_for()))
+    /// A receiver that has been tried in vain for too long is tried only when a reminder would be due, or the incident has
+    /// news. Returns whether it is neither.
+    fn is_resting(
+        &self,
+        incident: &Incident,
+        receiver: &str,
+        lead: &Lead,
+        last: Option<LastNotified>,
+        now: Timestamp,
+    ) -> bool {
+        let first_try_after = |time| self.incidents.first_tried_after(&incident.names, receiver, time);
+        let Some(first_try) = first_try_after(last.map_or(Timestamp::MIN, |last| last.at)) else { return false };
+        let given_up = first_try.max(incident.fresh).plus_millis(self.settings.retried_for());
+        // Without such tries, it was this node that was down.
+        let round = LATER_TRIES_FOR.min(self.settings.retried_for() / 2);
+        let since = given_up.plus_millis(-round).max(now.plus_millis(-self.settings.route(lead.route).repeat));
+        now > given_up && first_try_after(since).is_some_and(|at| at.plus_millis(round) <= now)
     }
 }
 

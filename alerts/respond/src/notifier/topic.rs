@@ -9,7 +9,7 @@ use super::leads::has_relapsed_since;
 use super::messages::MessageKind;
 use super::survey::{NotificationKind, Survey};
 use crate::escalation::PageId;
-use crate::incidents::{Incident, LastNotified, State};
+use crate::incidents::{EndReason, Incident, LastNotified, State};
 use crate::limits::NOTICE_INCIDENTS_MAX;
 use crate::notice::Status;
 use crate::settings::Settings;
@@ -52,6 +52,8 @@ pub(super) struct Entry {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct PendingNotification<'s> {
     pub(super) status: Status,
+    /// Why those have ended whose end is news to the receiver.
+    pub(super) reason: Option<EndReason>,
     /// Most severe first; never empty.
     pub(super) incidents: Vec<&'s Incident>,
     /// Those of them that the receiver recently learned of in this thread, and that only accompany new ones. Its record
@@ -169,6 +171,10 @@ impl Topic {
             }
             Occasion::Reminder if self.makes_up_for_loss => pending_since,
             Occasion::Reminder => self.reminded_at.plus_millis(route.repeat),
+            // The others may be ending too, and then one notification tells it all.
+            Occasion::AllResolved if self.is_partial_end => {
+                pending_since.plus_millis(route.wait).max(self.after_last(route.interval))
+            }
             Occasion::AllResolved if self.only_closes() || self.was_told_after_end(survey) => pending_since,
             Occasion::AllResolved => self.after_last(route.interval),
         };
@@ -185,7 +191,10 @@ impl Topic {
         };
         let page_of = |entry: &Entry| Some((survey.incidents[entry.incident].id, entry.page()?));
         let pages = self.entries.iter().filter_map(page_of).collect();
-        Some(PendingNotification { status: occasion.status(), incidents, known, pages, not_before, thread, previous })
+        let untold_ends = self.entries.iter().filter(|entry| entry.kind == NotificationKind::Resolved);
+        let reason = untold_ends.filter_map(|entry| survey.incidents[entry.incident].end_reason()).max();
+        let status = occasion.status();
+        Some(PendingNotification { status, reason, incidents, known, pages, not_before, thread, previous })
     }
 
     /// Returns the most urgent reason for a notification.

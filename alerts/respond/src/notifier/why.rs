@@ -220,7 +220,9 @@ impl Notifier {
             Suppression::Rerouted => format!("No route leads to {receiver} any more, which hears only of the end."),
             Suppression::QuietHours => format!("{receiver} is told of the end after quiet hours."),
             Suppression::Paged => format!("{receiver} is paged again only if a later step says so."),
-            Suppression::GivenUp => format!("{receiver} is no longer retried: delivery kept failing for too long."),
+            Suppression::GivenUp => {
+                format!("{receiver} has failed for too long, and is tried again only when a reminder is due.")
+            }
             Suppression::Outdated => format!("{receiver} was already notified by a node with more recent information."),
         }
     }

@@ -71,8 +71,17 @@ impl Draft {
     pub(super) fn extend(&mut self, offer: &Offer) {
         let offered = &offer.proposal.case;
         let is_latest = offered.episode.due >= self.case.episode.due;
-        if is_latest && offer.is_timely {
+        // Evidence that was too late once stays so, even if `page_within` has been raised since.
+        let was_judged = |it: &Case| offered.episode.due <= it.episode.due && it.filing.stated < offer.at;
+        let is_judged_again = offered.is_of_log_rule() && self.recorded.as_deref().is_some_and(was_judged);
+        if is_latest && offer.is_timely && !is_judged_again {
             self.case.late = false;
+        }
+        // Evidence that is too late for a page is listed, but does not undo a person's resolution.
+        let would_reopen =
+            self.decided.resolved_at().is_some_and(|at| (self.case.episode.due..offered.episode.due).contains(&at));
+        if offer.is_timely || !would_reopen {
+            self.case.episode.due = self.case.episode.due.max(offered.episode.due);
         }
         let own_part = self.own_part(&offered.episode);
         self.count(&own_part);
@@ -81,7 +90,6 @@ impl Draft {
         let case = &mut self.case;
         case.episode.from = case.episode.from.min(own_part.from);
         case.episode.to = case.episode.to.max(offered.episode.to);
-        case.episode.due = case.episode.due.max(offered.episode.due);
         case.at_least |= offered.at_least;
         case.sole_site = case.sole_site.filter(|site| offered.sole_site == Some(*site));
         case.authors.extend(&offered.authors);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use vigil_model::{IncidentId, Timestamp};
 
 use super::draft::Draft;
-use super::inputs::{Detection, Retest};
+use super::inputs::{Detection, Retest, WatchedRule};
 use super::offer::Offer;
 use super::review::{Context, Review};
 use super::{Desk, Pattern};
@@ -22,6 +22,8 @@ const REPORTED_FOR: i64 = 23 * 3_600_000;
 /// What one reason for an end says about an incident.
 enum Verdict {
     GoesOn,
+    /// It goes on, whatever the other reasons say.
+    Stays,
     /// This node does not know enough yet.
     Wait,
     Ends(End),
@@ -36,6 +38,7 @@ impl Review<'_> {
         for reason in [Review::after_edit, Review::after_recovery, Review::without_support, Review::when_quiet] {
             match reason(self, place, desk) {
                 Verdict::GoesOn => {}
+                Verdict::Stays => return,
                 Verdict::Wait => return self.drafts[place].is_in_doubt = true,
                 Verdict::Ends(end) => return self.drafts[place].case.ending = Ending::Ended(end),
             }
@@ -66,6 +69,10 @@ impl Review<'_> {
         }
         let Some(rule) = self.facts.rule_of(case) else { return self.end_now(EndReason::NoLongerWatched) };
         if rule.definition != version.definition {
+            if self.awaits_longer_window(&self.drafts[place], rule, desk) {
+                self.poll(rule.activated);
+                return Verdict::Stays;
+            }
             match self.is_supported(place, rule.pattern, desk) {
                 Some(true) => {}
                 Some(false) => return self.end_now(EndReason::RuleChanged),
@@ -79,6 +86,14 @@ impl Review<'_> {
             case.filing.version = RuleVersion { generation: rules.generation, definition: rule.definition };
         }
         Verdict::GoesOn
+    }
+
+    /// Whether a sender has been silent for the previous window of its rule, and may yet be for the present one.
+    fn awaits_longer_window(&self, draft: &Draft, rule: &WatchedRule, desk: &Desk) -> bool {
+        let episode = &draft.case.episode;
+        let is_silence = rule.pattern == Pattern::Shortfall && episode.count == 0;
+        let is_unjudged = self.facts.judged_until(&draft.case, self.context.now) < episode.from.plus(2 * rule.span);
+        is_silence && is_unjudged && desk.offers.is_empty()
     }
 
     /// Returns `None` while that is not known.
@@ -96,6 +111,11 @@ impl Review<'_> {
             }
             return self.deferred.is_empty().then_some(false);
         };
+        // The new version may raise only an early part of it, which would have ended by now.
+        let (due, case) = (latest.episode().due, &self.drafts[place].case);
+        if due < case.episode.due && due.plus_millis(self.context.settings.resolve_after) <= self.context.now {
+            return self.deferred.is_empty().then_some(false);
+        }
         if matches!(pattern, Pattern::Window | Pattern::Shortfall) {
             let awaits_late_events = recovery.is_some_and(|(_, told_at)| self.context.now < told_at);
             return Some(latest.proposal.case.ending.end().is_none() || awaits_late_events);
@@ -180,7 +200,9 @@ impl Review<'_> {
         *since = if knows_all { now.min(*since) } else { now };
         let until = since.plus_millis(SUPPORTED_WITHIN);
         if now >= until {
-            return self.end_now(EndReason::Recovered);
+            // A member that could not read its events may have taken it over into an edited rule, and would reopen it.
+            let is_excluded = desk.offers.values().any(|offer| offer.retest == Retest::Excluded);
+            return self.end_now(if is_excluded { EndReason::RuleChanged } else { EndReason::Recovered });
         }
         self.wake(until);
         Verdict::GoesOn
@@ -209,7 +231,8 @@ impl Review<'_> {
             self.poll(at);
             return Verdict::GoesOn;
         }
-        let may_still_hold = draft.case.lifecycle.is_some_and(|lifecycle| lifecycle.open().is_some());
+        // Each day of a historical condition is an incident of its own, which ends with its events.
+        let may_still_hold = !draft.case.late && draft.case.lifecycle.is_some_and(|it| it.open().is_some());
         let by_itself = if may_still_hold { EndReason::NoLongerWatched } else { EndReason::Recovered };
         let reason = draft.decided.resolution(&draft.case).map_or(by_itself, |resolved| resolved.reason);
         if draft.recorded.is_some() { self.end_if_informed(at, reason) } else { Verdict::Ends(End { at, reason }) }

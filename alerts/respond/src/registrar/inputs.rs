@@ -70,11 +70,17 @@ pub struct WatchedRule {
     pub definition: [u8; 8],
     pub severity: Severity,
     pub pattern: Pattern,
+    /// Its window or timespan.
+    pub span: Duration,
     /// When its present text was activated.
     pub activated: Timestamp,
+    pub earlier_activations: EarlierActivations,
     /// How long after its last evidence the rule may take to end an incident by itself.
     pub confirms_within: Duration,
 }
+
+/// When the last versions before the present one were activated, the latest first.
+pub type EarlierActivations = [Option<Timestamp>; 8];
 
 /// What a rule looks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -115,7 +121,7 @@ pub trait Events {
     /// Whether all the evidence that a case lists is erased, or comes from a stolen key.
     fn are_void(&self, case: &Case) -> bool;
 
-    /// Whether the rule, as it is now, matches any of the events of a case.
+    /// Whether the rule, as it is now, matches any of the events of a case. If those are gone, its labels may still tell.
     fn retest(&self, case: &Case, detection: &Detection) -> Retest;
 }
 

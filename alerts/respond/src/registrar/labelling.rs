@@ -1,13 +1,13 @@
 //! Finds the excerpts that incidents lack.
 
-use vigil_model::{GroupKey, Timestamp};
+use vigil_model::GroupKey;
 
 use super::Desk;
 use super::draft::Draft;
 use super::inputs::{Detection, Excerpts, Source};
 use super::offer::Offer;
 use super::review::Review;
-use crate::incidents::{Excerpt, Line};
+use crate::incidents::Excerpt;
 
 /// Milliseconds after its last entry for which the labels of an ended incident are still looked for.
 const RETRIED_FOR: i64 = 3_600_000;
@@ -63,7 +63,7 @@ impl<'r> Review<'r> {
         draft.excerpts.extend(found);
         let is_of_rule = offer.proposal.detection().is_some();
         if is_of_rule && !is_incomplete && self.known(draft).is_empty() {
-            draft.excerpts.extend(self.of_earlier_incident(draft));
+            draft.excerpts.extend(self.of_earlier_incident());
         }
         let is_hopeless =
             draft.is_over() && offer.waits_since.is_some_and(|at| self.context.now > at.plus_millis(RETRIED_FOR));
@@ -77,12 +77,10 @@ impl<'r> Review<'r> {
         (!waits).then_some(has_more_hosts)
     }
 
-    /// Returns the labels of the group's last incident, which outlast its events.
-    fn of_earlier_incident(&self, draft: &Draft) -> Option<Excerpt> {
-        let ledger = &self.context.incidents.ledger;
-        let earlier = ledger.in_line(Line::of(&draft.case.episode), Timestamp::MAX).find(|case| !case.lacks_labels)?;
+    fn of_earlier_incident(&self) -> Option<Excerpt> {
+        let excerpts = self.context.incidents.ledger.excerpts_of(self.last_with_labels()?);
         // The hosts of an incident about several are not those of its group.
-        ledger.excerpts_of(earlier).into_iter().find(|excerpt| excerpt.host == GroupKey::default()).cloned()
+        excerpts.into_iter().find(|excerpt| excerpt.host == GroupKey::default()).cloned()
     }
 
     /// Takes the labels that an alert or a report has brought. Only the first need an entry at once.

@@ -30,8 +30,8 @@ use vigil_model::{IncidentId, NodeId, Timestamp, TopicId};
 use vigil_turns::{Place, Roster, policies};
 
 pub use self::inputs::{
-    BlindSpots, Detection, DetectionProgress, Events, Excerpts, Pattern, Proposal, Retest, Source, WatchedRule,
-    WatchedRules,
+    BlindSpots, Detection, DetectionProgress, EarlierActivations, Events, Excerpts, Pattern, Proposal, Retest, Source,
+    WatchedRule, WatchedRules,
 };
 pub(crate) use self::review::Context;
 

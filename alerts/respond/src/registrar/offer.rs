@@ -98,6 +98,29 @@ impl Offer {
         facts.rule_of(&self.proposal.case).is_some_and(|rule| rule.pattern == Pattern::Shortfall)
     }
 
+    /// Whether its rule may lack events only because a version in between has not counted them, as after a typing error.
+    pub(super) fn may_be_uncounted(&self, facts: &Facts) -> bool {
+        let Some(rule) = facts.rule_of(&self.proposal.case).filter(|rule| rule.pattern == Pattern::Shortfall) else {
+            return false;
+        };
+        let Episode { from, to, .. } = *self.episode();
+        let last_event = self.proposal.detection().and_then(|it| it.arrived).map_or(from, |arrived| arrived.min(from));
+        let Some(since) = rule.earlier_activations.into_iter().flatten().filter(|at| *at > last_event).min() else {
+            return false;
+        };
+        let has_counted_window = from.plus(rule.span) <= since || rule.activated.plus(rule.span) <= to;
+        let is_negligible = rule.activated <= since.plus(rule.span / 100);
+        !has_counted_window && !is_negligible
+    }
+
+    /// Returns when the last counts of an earlier version of its rule have arrived, if it rests on that version.
+    pub(super) fn last_counts_arrive_by(&self, facts: &Facts) -> Option<Timestamp> {
+        const WRITTEN_WITHIN_MS: i64 = 15_000;
+        let is_inherited = self.proposal.detection()?.is_inherited;
+        let rule = facts.rule_of(&self.proposal.case).filter(|_| is_inherited)?;
+        Some(rule.activated.plus_millis(WRITTEN_WITHIN_MS))
+    }
+
     /// Returns the milliseconds that its recent events took to reach a node, if that is known.
     pub(super) fn delay(&self) -> Option<i64> {
         self.proposal.detection()?.delay?.as_millis().try_into().ok()

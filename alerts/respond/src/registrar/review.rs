@@ -10,7 +10,7 @@ use super::draft::Draft;
 use super::inputs::{Detection, Events, Retest};
 use super::offer::Offer;
 use super::{Desk, Facts, Pattern};
-use crate::incidents::{Case, Excerpt, Filing, Incidents, LastEpisode, Line, RuleVersion};
+use crate::incidents::{Case, EndReason, Excerpt, Filing, Incidents, LastEpisode, Line, RuleVersion};
 use crate::limits::{ALERT_LABELS_WAIT_MS_MAX, RULE_LABELS_WAIT_MS_MAX, recent_since};
 use crate::settings::Settings;
 
@@ -22,6 +22,9 @@ const RULES_ARRIVE_WITHIN: i64 = 5 * 60_000;
 const COUNTS_ARRIVE_WITHIN: i64 = 5 * 60_000;
 /// The shortest and the longest pause in milliseconds before something that is awaited is looked at again.
 const PAUSES: (i64, i64) = (250, 60_000);
+
+/// An incident of an earlier version of its rule, and the time up to which it accounts for the evidence.
+type Sealed<'c> = (&'c Case, Timestamp);
 
 /// All that a review reads.
 #[derive(Clone, Copy)]
@@ -112,14 +115,22 @@ impl<'r> Review<'r> {
             Retest::Unknown => return self.deferred.extend([id]),
         }
 
-        let offer = &desk.offers[&id];
         let (places, sealed) = self.related(offer);
         if offer.episode().withdrawn {
             return places.into_iter().for_each(|place| self.refute(place, offer));
         }
         // Events that arrive after the end are news, whatever their own time is.
         let latest_sign = if offer.is_timely { offer.arrived() } else { offer.episode().due };
-        let is_part_of_sealed = sealed.is_some_and(|until| latest_sign <= until);
+        let mut is_part_of_sealed = sealed.iter().any(|(_, until)| latest_sign <= *until);
+        if is_part_of_sealed && places.is_empty() && self.may_be_raised_again(offer, &sealed) {
+            match self.retest(offer) {
+                Retest::Matches => is_part_of_sealed = false,
+                Retest::Excluded | Retest::Gone => {}
+                Retest::Unknown => return self.deferred.extend([id]),
+            }
+        }
+        let offer = &desk.offers[&id];
+        let sealed = sealed.into_iter().map(|(_, until)| until).max();
         let latest = places.iter().copied().max_by_key(|place| self.drafts[*place].case.episode.due);
         let related: Vec<IncidentId> = places.iter().map(|place| self.drafts[*place].case.episode.id).collect();
         if let Some(latest) = latest {
@@ -136,6 +147,23 @@ impl<'r> Review<'r> {
         }
     }
 
+    /// Whether an edit or a deactivation has cut short the `sealed` incidents of a condition that still holds. Either the
+    /// rule has been activated again since, or a member has only now applied the edit to its events.
+    fn may_be_raised_again(&self, offer: &Offer, sealed: &[Sealed<'_>]) -> bool {
+        let Context { incidents, now, .. } = self.context;
+        let Some(rule) = self.facts.rule_of(&offer.proposal.case) else { return false };
+        let was_cut_short = |case: &Case| {
+            let Some(resolved) = incidents.decided(case, now).resolution(case) else { return false };
+            let is_caught_up = rule.definition != case.filing.version.definition && !offer.precedes_rule(self.facts);
+            case.has_lost_its_rule()
+                && resolved.reason != EndReason::ByHand
+                && (resolved.at < rule.activated || is_caught_up)
+        };
+        let is_in_window = rule.activated <= offer.episode().due.plus(rule.span);
+        let still_holds = offer.is_timely && is_in_window && offer.proposal.case.ending.end().is_none();
+        still_holds && sealed.iter().all(|(case, _)| was_cut_short(case))
+    }
+
     /// Late events may join the episodes of several incidents. Those stay apart, because people have seen them so.
     /// Returns the events of the earlier ones, if there are any.
     fn events_of_predecessors(&self, latest: usize, related: &[usize]) -> Option<u64> {
@@ -147,17 +175,28 @@ impl<'r> Review<'r> {
 
     /// Tests the events of an offer with its rule as it is now, unless that was done.
     pub(super) fn retest(&mut self, offer: &mut Offer) -> Retest {
-        let (Retest::Unknown, Some(detection)) = (offer.retest, offer.proposal.detection()) else {
-            return offer.retest;
-        };
-        offer.retest = self.context.events.retest(&offer.proposal.case, detection);
-        if offer.retest != Retest::Unknown {
-            offer.waits_since = None;
-        } else if !self.waits_for_events(offer) {
-            // This guess is not kept, so that it cannot stand against a member that has read the events.
-            return Retest::Matches;
+        let events = self.context.events;
+        if let (Retest::Unknown, Some(detection)) = (offer.retest, offer.proposal.detection()) {
+            offer.retest = events.retest(&offer.proposal.case, detection);
+            if offer.retest != Retest::Unknown {
+                offer.waits_since = None;
+            } else if !self.waits_for_events(offer) {
+                // This guess is not kept, so that it cannot stand against a member that has read the events.
+                return Retest::Matches;
+            }
+        }
+        // Labels may arrive later, with the entry of another member.
+        let is_excluded = |labelled| events.retest(labelled, &Detection::default()) == Retest::Excluded;
+        if offer.retest == Retest::Gone && self.last_with_labels().is_some_and(is_excluded) {
+            offer.retest = Retest::Excluded;
         }
         offer.retest
+    }
+
+    /// Returns the last incident of the line that has labels. They outlast its events.
+    pub(super) fn last_with_labels(&self) -> Option<&'r Case> {
+        let mut cases = self.context.incidents.ledger.in_line(self.line, Timestamp::MAX);
+        cases.find(|case| !case.lacks_labels).map(Arc::as_ref)
     }
 
     /// Whether an offer should wait for events that this node lacks. A member that has them may act meanwhile. But it may
@@ -175,11 +214,11 @@ impl<'r> Review<'r> {
         now < until
     }
 
-    /// Returns the drafts that an offer is about, and up to when sealed incidents account for it.
+    /// Returns the drafts that an offer is about, and the sealed incidents that it is about.
     ///
     /// The names of a rule's episodes are mostly not recorded, so their times decide too. Those of a shortfall decide
     /// only where no name does, because a member that lacks events draws it out.
-    fn related(&mut self, offer: &Offer) -> (Vec<usize>, Option<Timestamp>) {
+    fn related(&mut self, offer: &Offer) -> (Vec<usize>, Vec<Sealed<'r>>) {
         let ledger = &self.context.incidents.ledger;
         let offered = &offer.proposal.case;
         let is_of_rule = offer.proposal.detection().is_some();
@@ -193,12 +232,12 @@ impl<'r> Review<'r> {
         let is_shortfall = offer.is_shortfall(self.facts);
         let is_named = |case: &Case| case.names().any(|name| offered.has_name(name));
         let is_concurrent = |case: &Case| is_of_rule && overlap(&case.episode, &offered.episode, is_shortfall);
-        let mut sealed = None;
+        let mut sealed = Vec::new();
         // Offers come in the order of their beginnings, so only the last of the new drafts can be related.
         let mut near = BTreeSet::from_iter((0..self.drafts.len()).rev().take(NEIGHBOURS_MAX));
         for case in recorded.into_iter().filter(|case| is_named(case) || is_concurrent(case)) {
             match self.sealed_until(case) {
-                Some(until) => sealed = sealed.max(Some(until)),
+                Some(until) => sealed.push((case.as_ref(), until)),
                 None => _ = near.insert(self.draft_of(case)),
             }
         }
@@ -225,16 +264,18 @@ impl<'r> Review<'r> {
     /// Returns the ongoing incident that a new episode of its rule continues.
     fn ongoing_for(&self, offer: &Offer, offers: &BTreeMap<IncidentId, Offer>) -> Option<usize> {
         // Release 0.2 has listed each episode by itself.
-        offer.proposal.detection().filter(|_| !offer.is_imported)?;
+        let detection = offer.proposal.detection().filter(|_| !offer.is_imported)?;
         let from = offer.episode().from;
         // An episode may continue earlier ones that detection no longer reports, as after days of downtime.
         let occurrence = offer.proposal.case.lifecycle.and_then(|lifecycle| lifecycle.occurrence);
         let holds_since = occurrence.map_or(from, |occurrence| occurrence.since.min(from));
+        // A sender whose events always come late refutes each absence only after the next has begun.
+        let is_always_late = offer.is_shortfall(self.facts) && detection.arrived > Some(from);
         let takes_it = |draft: &Draft| {
             let is_backfill = from < draft.case.episode.from && !offer.is_timely;
             let had_gone_quiet = holds_since >= self.quiet_at(draft);
             let has_recovered = self.recovery(draft, offers).is_some_and(|(_, told_at)| told_at <= self.context.now);
-            !is_backfill && !had_gone_quiet && !has_recovered
+            !is_backfill && !had_gone_quiet && (!has_recovered || is_always_late)
         };
         let may_be_ongoing = |draft: &Draft| draft.recorded.is_some() || !draft.case.late;
         let candidates = self.drafts.iter().enumerate().filter(|(_, draft)| may_be_ongoing(draft));
@@ -258,14 +299,13 @@ impl<'r> Review<'r> {
         if is_forgotten || !(is_known_elsewhere || self.is_worth_opening(offer)) {
             return None;
         }
-        if !is_known_elsewhere && self.may_be_blind_to(offer) {
+        if !is_known_elsewhere && (offer.may_be_uncounted(self.facts) || self.may_be_blind_to(offer)) {
             self.deferred.insert(offered.episode.id);
             return None;
         }
 
         // Release 0.2 shows the smallest name too, and derives the ids of notifications from it.
-        let after_sealed = || IncidentId::of(&offered.episode.rule, &offered.episode.group, sealed.unwrap_or(now));
-        let id = free_names().min().unwrap_or_else(after_sealed);
+        let id = free_names().min().unwrap_or_else(|| self.unused_id(&offered.episode, sealed.unwrap_or(now)));
         let version = self
             .facts
             .rule_of(offered)
@@ -290,6 +330,12 @@ impl<'r> Review<'r> {
         Some(self.drafts.len() - 1)
     }
 
+    /// Returns an id for an episode whose names belong to incidents that edits have ended. All members find the same.
+    fn unused_id(&self, episode: &Episode, after: Timestamp) -> IncidentId {
+        let mut ids = (after.0..).map(|at| IncidentId::of(&episode.rule, &episode.group, Timestamp(at)));
+        ids.find(|id| self.context.incidents.ledger.id_of(*id).is_none()).expect("the ledger is finite")
+    }
+
     fn is_worth_opening(&self, offer: &Offer) -> bool {
         let Some(detection) = offer.proposal.detection() else { return true };
         if offer.is_imported {
@@ -307,12 +353,11 @@ impl<'r> Review<'r> {
     /// can no longer show that.
     fn is_long_silent(&self, offer: &Offer, detection: &Detection) -> bool {
         let Context { settings, now, .. } = self.context;
-        let noticed_by = self
-            .facts
-            .rule_of(&offer.proposal.case)
-            .zip(detection.arrived)
-            .map(|(rule, last)| last.plus(rule.confirms_within));
-        noticed_by.is_some_and(|at| now > at.plus_millis(settings.page_within))
+        let Some((rule, last)) = self.facts.rule_of(&offer.proposal.case).zip(detection.arrived) else { return false };
+        let was_raised_by_this_version =
+            |case: &Case| case.has_lost_its_rule() && case.filing.version.definition == rule.definition;
+        let noticed_by = last.plus(rule.confirms_within).plus_millis(settings.page_within);
+        now > noticed_by && !self.last_with_labels().is_some_and(was_raised_by_this_version)
     }
 
     /// Whether an offer is about a sender without events, whose events may only have yet to arrive here.
@@ -330,8 +375,10 @@ impl<'r> Review<'r> {
         let judged_by =
             started.filter(|started| episode.from < *started).map(|at| at.plus_millis(COUNTS_ARRIVE_WITHIN));
         let judged_by = judged_by.filter(|by| lacks_present_member && now < *by);
-        judged_by.into_iter().for_each(|by| self.wake(by));
-        sends_to_absent || is_being_fetched || judged_by.is_some()
+        let counted_by = offer.last_counts_arrive_by(self.facts).filter(|by| now < *by);
+        let awaited_until = judged_by.max(counted_by);
+        awaited_until.into_iter().for_each(|until| self.wake(until));
+        sends_to_absent || is_being_fetched || awaited_until.is_some()
     }
 
     fn support(&mut self, place: usize, offer: &Offer) {

@@ -58,7 +58,9 @@ pub(crate) fn notifier(me: u8, settings: Settings) -> Notifier {
         definition: [0; 8],
         severity: Severity::High,
         pattern: Pattern::Window,
+        span: Duration::ZERO,
         activated: Timestamp(0),
+        earlier_activations: Default::default(),
         confirms_within: Duration::ZERO,
     };
     let by_id = ["brute-force", "disk", "r", "silent", "tries"].map(|id| (id.to_owned(), rule)).into();

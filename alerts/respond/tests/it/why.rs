@@ -136,7 +136,7 @@ fn a_receiver_that_does_not_answer_is_explained() {
         &expect![[r#"
             It is open and not acknowledged.
             ops was tried in 187 turns since 2026-12-18T12:00:05.552Z, but has not confirmed delivery. Its last error: 503
-            ops is no longer retried: delivery kept failing for too long.
+            ops has failed for too long, and is tried again only when a reminder is due.
         "#]],
     );
 }

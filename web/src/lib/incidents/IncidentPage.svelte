@@ -20,7 +20,7 @@
   import DecisionDialog from './DecisionDialog.svelte';
   import Evidence from './Evidence.svelte';
   import IncidentSeverity from './IncidentSeverity.svelte';
-  import { describeState, describeSubject } from './labels';
+  import { describeState, describeSubject, hasLostItsRule } from './labels';
   import NotificationsCard from './NotificationsCard.svelte';
   import OwnerCard from './OwnerCard.svelte';
   import Timeline from './Timeline.svelte';
@@ -62,7 +62,7 @@
     {/if}
   {/snippet}
   {#snippet actions()}
-    {#if incident && session.can('operate')}
+    {#if incident && session.can('operate') && !hasLostItsRule(incident)}
       <button type="button" class="button" class:primary={next !== 'reopen'} onclick={advance}>
         {capitalize(next)}
       </button>

@@ -14,7 +14,7 @@ export function describeLabels(labels: [string, string][]): string {
 
 /** What an incident is about: its event labels, and its hosts if it has several. */
 export function describeSubject(incident: Incident): string {
-  const hosts: [string, string][] = incident.hosts ? [['hosts', incident.hosts.join(' ')]] : [];
+  const hosts: [string, string][] = incident.hosts ? [['hosts', incident.hosts.join(',')]] : [];
   return describeLabels([...eventLabels(incident), ...hosts]);
 }
 
@@ -36,6 +36,11 @@ export const DURATIONS = [
   { value: '7d', label: '7 days', ms: 7 * 86_400_000 },
   { value: '30d', label: '30 days', ms: 30 * 86_400_000 },
 ];
+
+/** Whether the rule of a resolved incident no longer raises it. Then nobody can reopen it. */
+export function hasLostItsRule({ alert, reason }: Incident): boolean {
+  return !alert && (reason === 'rule_changed' || reason === 'no_longer_watched');
+}
 
 /** The state, with the phase of an alert that does not simply fire, or the reason for an end that is no recovery. */
 export function describeState({ state, phase, reason }: Incident): string {

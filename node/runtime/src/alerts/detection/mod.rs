@@ -21,7 +21,7 @@ use vigil_model::{BlockRef, Class, Timestamp};
 use vigil_respond::limits::recent_since;
 use vigil_respond::registrar::{DetectionProgress, Proposal};
 use vigil_watch::forwarded::EVENTS_MAX;
-use vigil_watch::{Body, DetectionRecord, Episodes, Load, LogEvaluator, Replica, RuleBook};
+use vigil_watch::{Body, CatchUp, DetectionRecord, Episodes, Load, LogEvaluator, Replica, RuleBook};
 
 use self::erased::Erased;
 pub(super) use self::outages::RoundStart;
@@ -47,6 +47,19 @@ const ACTIVE_PAUSE: Duration = Duration::from_millis(100);
 const LAG_MAX: Duration = Duration::from_secs(60);
 /// It must be short enough not to look like a suspension of the machine.
 const PAUSE_WITHOUT_RULES: Duration = Duration::from_secs(5);
+
+/// A round that comes so much later than the last one may find counts that should long have been written.
+const PAUSE_NOTICED: Duration = Duration::from_secs(5);
+/// The longest that windows wait for those counts.
+const COUNTS_READ_WITHIN: Duration = Duration::from_secs(10);
+
+/// A time in which no round has run, as when the machine was suspended.
+#[derive(Clone, Copy)]
+struct Pause {
+    from: Timestamp,
+    until: Timestamp,
+    are_counts_written: bool,
+}
 
 /// What detection tells the notifying worker. The first one for a set of rules has all their current episodes.
 pub(super) struct Detected {
@@ -83,12 +96,15 @@ pub(super) struct Detector {
     findings: ClassReader,
     /// Time up to which this node's events have been processed; the current time when none are pending.
     upto: Timestamp,
+    /// Windows that have ended during it are judged once this node has read back its own counts for them.
+    pause: Option<Pause>,
     watermarks: PeerWatermarks,
     /// Signals changes of the active rules.
     rules: watch::Receiver<ActiveRules>,
     /// When the last report about the present rules was made.
     reported: Option<Timestamp>,
     reports: Sender<Detected>,
+    stepped: Timestamp,
     /// When a round last found new blocks.
     active_at: Timestamp,
     round_began: Option<RoundStart>,
@@ -114,10 +130,12 @@ impl Detector {
             seen: context.begins_after,
             findings: ClassReader::new(Class::Findings),
             upto: Timestamp::MIN,
+            pause: None,
             watermarks: PeerWatermarks::new(),
             rules,
             reported: None,
             reports,
+            stepped: now,
             active_at: now,
             round_began: None,
             context,
@@ -174,7 +192,7 @@ impl Detector {
     }
 
     fn next(&self, now: Timestamp) -> Next {
-        if self.is_behind() || !self.outbox.is_empty() || self.recall.has_work() {
+        if self.is_behind() || !self.outbox.is_empty() || self.recall.has_work() || self.pause.is_some() {
             return Next::After(BUSY);
         }
         if now.minus(ACTIVE_FOR) < self.active_at {
@@ -190,11 +208,19 @@ impl Detector {
     fn step(&mut self, now: Timestamp) -> Option<Detected> {
         self.outbox.advance();
         self.follow_rules(now);
+        if self.upto > Timestamp::MIN && self.stepped.plus(PAUSE_NOTICED) < now && !self.active.rules.is_empty() {
+            let from = self.pause.map_or(self.upto, |pause| pause.from);
+            self.pause = Some(Pause { from, until: now, are_counts_written: false });
+        }
+        self.stepped = now;
         // Backpressure: while the log accepts no writes, findings would only pile up here.
         if self.outbox.is_empty() {
             self.follow_log(now);
             self.follow_findings(now);
+            let is_read = self.outbox.is_empty() && !self.is_behind();
+            self.pause.take_if(|it| it.are_counts_written && (is_read || it.until.plus(COUNTS_READ_WITHIN) < now));
             self.evaluator.flush_if_due(now, &mut self.outbox);
+            self.pause.iter_mut().for_each(|pause| pause.are_counts_written = true);
         }
         let mut proposals = self.recall.take_turn(&self.context, &self.episodes, self.findings.position(), now);
         proposals.extend(self.changed_episodes(now));
@@ -211,21 +237,26 @@ impl Detector {
         Some(Detected {
             rules: self.active.book.clone(),
             proposals,
-            progress: self.episodes.progress(self.upto),
+            progress: self.episodes.progress(self.counted_until()),
             is_upgrading: self.recall.is_upgrading(),
             load,
         })
     }
 
+    fn counted_until(&self) -> Timestamp {
+        self.pause.map_or(self.upto, |pause| pause.from)
+    }
+
     fn changed_episodes(&mut self, now: Timestamp) -> Vec<Proposal> {
-        let Detector { context, episodes, erased, watermarks, upto, .. } = self;
+        let upto = self.counted_until();
+        let Detector { context, episodes, erased, watermarks, .. } = self;
         let replica = LocalReplica::new(context);
         let newly_erased = erased.take_new(replica.control.erasures());
         if !newly_erased.is_empty() {
             episodes.erase(&newly_erased);
         }
-        episodes.propose(&replica, now, *upto, || {
-            roster::build(&context.rows, *upto, watermarks);
+        episodes.propose(&replica, now, upto, || {
+            roster::build(&context.rows, upto, watermarks);
             watermarks.clone()
         })
     }
@@ -261,12 +292,15 @@ impl Detector {
     fn change_rules(&mut self, active: ActiveRules, now: Timestamp) -> Result<(), StoreError> {
         let mut episodes = new_episodes(&self.context, &active, now);
         episodes.inherit_outages(&self.episodes);
-        self.findings = self.read_findings(&mut episodes, now)?;
+        let mut catch_up = CatchUp::between(&self.active.book, &active.book, now);
+        self.findings = self.read_findings(&mut episodes, &mut catch_up, now)?;
         self.evaluator.finish(now, &mut self.outbox);
         tracing::info!(rules = active.rules.len(), "these rules are in force");
-        self.evaluator = LogEvaluator::new(active.book.clone(), self.context.log, self.evaluator.next());
         self.episodes = episodes;
         self.active = active;
+        let next = self.evaluator.next();
+        catch_up.into_iter().for_each(|catch_up| self.catch_up(&catch_up, next, now));
+        self.evaluator = LogEvaluator::new(self.active.book.clone(), self.context.log, next);
         self.reported = None;
         Ok(())
     }

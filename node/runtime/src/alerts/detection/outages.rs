@@ -1,4 +1,4 @@
-//! Notices when this node could not receive events, so that absence rules do not blame the senders.
+//! Notices when this node could not receive events, so that rules take that for neither an absence nor a recovery.
 
 use std::cmp::Reverse;
 use std::time::Duration;

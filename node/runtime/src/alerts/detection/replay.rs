@@ -8,7 +8,7 @@ use vigil_backend::Absence;
 use vigil_crdt::{LogHead, StoreError};
 use vigil_model::{BlockRef, Class, EventId, LogId, Record, Timestamp};
 use vigil_respond::limits::recent_since;
-use vigil_watch::{DetectionRecord, Episodes, OwnProgress};
+use vigil_watch::{CatchUp, DetectionRecord, Episodes, LogEvaluator, OwnProgress};
 
 use super::{Detector, Start};
 use crate::alerts::replica::LocalReplica;
@@ -67,7 +67,12 @@ impl Detector {
     }
 
     /// Loads the findings that are relevant to these rules, and returns the reader of the later ones.
-    pub(super) fn read_findings(&self, episodes: &mut Episodes, now: Timestamp) -> Result<ClassReader, StoreError> {
+    pub(super) fn read_findings(
+        &self,
+        episodes: &mut Episodes,
+        catch_up: &mut Option<CatchUp>,
+        now: Timestamp,
+    ) -> Result<ClassReader, StoreError> {
         let replica = LocalReplica::new(&self.context);
         let upto = self.seen.max(self.findings.position());
         ClassReader::replay(
@@ -76,9 +81,42 @@ impl Detector {
             1..=upto,
             episodes.reads_from(now),
             &mut |_, id, record| {
-                replica.read(id, record).into_iter().for_each(|record| episodes.replay(&record, &replica, now));
+                let Some(record) = replica.read(id, record) else { return };
+                episodes.replay(&record, &replica, now);
+                catch_up.iter_mut().for_each(|catch_up| catch_up.note(&record));
             },
         )
+    }
+
+    /// Evaluates the events that new rules have missed. Those of the current log end before the block `next`.
+    pub(super) fn catch_up(&mut self, catch_up: &CatchUp, next: u64, now: Timestamp) {
+        let store = self.context.store.clone();
+        let current = self.context.log;
+        for head in store.log_heads().into_iter().filter(|head| head.log.node == current.node) {
+            let end = if head.log == current { next } else { head.seq + 1 };
+            let sealed = |seq| sealed(&*store, BlockRef { log: head.number, seq });
+            if let Some(evaluator) = catch_up.evaluator(head.log, end, sealed) {
+                let blocks = evaluator.first_unseen()..end;
+                self.go_over(evaluator, head.log, [blocks], now);
+            }
+            if let Some((evaluator, blocks)) = catch_up.sighter(head.log) {
+                self.go_over(evaluator, head.log, blocks.into_iter().map(|seq| seq..seq + 1), now);
+            }
+        }
+    }
+
+    fn go_over(
+        &mut self,
+        evaluator: LogEvaluator,
+        log: LogId,
+        blocks: impl IntoIterator<Item = Range<u64>>,
+        now: Timestamp,
+    ) {
+        self.evaluator = evaluator;
+        if let Err(error) = blocks.into_iter().try_for_each(|seqs| self.evaluate_blocks(log, seqs, now)) {
+            tracing::error!(%error, "new rules are not evaluated on earlier events");
+        }
+        self.evaluator.finish(now, &mut self.outbox);
     }
 
     /// Events ingested just before the previous process ended may not have been evaluated.

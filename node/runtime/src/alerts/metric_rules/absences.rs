@@ -122,7 +122,13 @@ async fn facts_about(shared: &MetricRules, member: IncompleteMember) -> AbsentMe
 fn latest_elsewhere(queries: &Queries, head: &LogHead) -> Option<i64> {
     let absent = ranges::clip(&head.absent_seqs(Class::Metrics), 0..head.seq + 1);
     let last = absent.last().filter(|_| queries.remote.is_on())?;
-    let header = |seq| Some(queries.store.header(BlockRef { log: head.number, seq }).ok()??.header);
+    let header = |seq| match queries.store.header(BlockRef { log: head.number, seq }) {
+        Ok(signed) => Some(signed?.header),
+        Err(error) => {
+            tracing::warn!(%error, log = %head.log, seq, "cannot read when an absent member last had samples");
+            None
+        }
+    };
     let mut headers = (last.start.max(last.end.saturating_sub(LATEST_HEADERS))..last.end).rev().filter_map(header);
     let of_body = headers.find_map(|header| Some(header.body(Class::Metrics)?.last));
     Some(of_body.or_else(|| Some(header(last.end - 1)?.sealed.time()))?.millis())

@@ -158,7 +158,7 @@ fn read(entries: &BTreeMap<String, Arc<Entry>>, set: Hash) -> (ActiveRules, Arc<
     let activation_of = |rule: &Rule| {
         let latest = texts_by_rule.get(&rule.id).map(|name| &entries[name].latest);
         let at = latest.and_then(|latest| latest.activated).unwrap_or_default();
-        Activation { at, resumed_at: latest.and_then(|latest| latest.resumed) }
+        Activation { at, ..latest.and_then(|latest| latest.activation).unwrap_or_default() }
     };
     // A document is named after its rule, unless it has several.
     let in_faulty_texts = texts_by_rule.iter().filter(|(_, name)| problems.contains_key(*name)).map(|(rule, _)| rule);

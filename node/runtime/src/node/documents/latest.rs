@@ -93,8 +93,8 @@ pub(crate) struct Latest {
     pub(crate) active: Option<Version>,
     /// When it was last activated. For an erasable document, since when it has been active without a break.
     pub(crate) activated: Option<Timestamp>,
-    /// Since when it has been active without a break, if it was ever deactivated.
-    pub(crate) resumed: Option<Timestamp>,
+    /// How it has come to be active.
+    pub(crate) activation: Option<Activation>,
     /// How often it was activated or deactivated.
     pub(crate) choices: u64,
     /// If a head is a deletion: the newest version with a text, which still describes the document.
@@ -132,7 +132,7 @@ impl Latest {
             conflicts,
             active,
             activated,
-            resumed: None,
+            activation: None,
             choices: 0,
             before_deletion,
             has_unread_changes,
@@ -149,7 +149,7 @@ impl Latest {
     pub(super) fn count_choices(&mut self, choices: impl Iterator<Item = (Authorship, Option<Hash>)>) {
         let choices = Vec::from_iter(choices.map(|(authorship, version)| (authorship.at, version.is_some())));
         self.choices = choices.len() as u64;
-        self.resumed = Activation::after(choices).and_then(|activation| activation.resumed_at);
+        self.activation = Activation::after(choices);
     }
 
     /// Like [`Latest::of`]. Any member may have written the texts, and a panic while merging one document must not hide
