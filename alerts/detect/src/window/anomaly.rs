@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use vigil_anomaly::limits::{HISTORY, LEARNING};
 use vigil_anomaly::{Chart, ChartPoint, Monitor, Verdict, rounded};
 
-use super::evaluate::Plan;
+use super::plan::Plan;
 use super::series::Cell;
 use super::{DAY, MILLISECOND};
 use crate::limits::CHART_WINDOWS_MAX;

@@ -11,7 +11,7 @@ use vigil_model::limits::EPISODE_EVIDENCE_MAX;
 use vigil_model::{Episode, EventId, GroupKey, IncidentId, NodeId, Timestamp};
 
 use super::WRITE_WITHIN;
-use super::evaluate::Plan;
+use super::plan::Plan;
 use super::runs::Run;
 use super::series::{Cell, Series};
 use super::tally::{TimedEvent, tree};

@@ -4,8 +4,8 @@ use std::fmt;
 
 use vigil_anomaly::limits::{LEARNING, MIX_EVENTS_MIN, PEERS_MIN};
 
-use super::evaluate::Plan;
 use super::outlier::{self, Outliers};
+use super::plan::Plan;
 use super::series::Series;
 use crate::rule::WindowTest;
 

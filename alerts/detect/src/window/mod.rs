@@ -21,6 +21,7 @@ mod outage;
 mod outlier;
 mod packed;
 mod partial;
+mod plan;
 mod read;
 mod record;
 mod runs;

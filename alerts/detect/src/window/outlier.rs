@@ -8,7 +8,7 @@ use vigil_anomaly::peers::{self, Member, Mix};
 use vigil_model::GroupKey;
 
 use super::anomaly::{Observation, chart};
-use super::evaluate::Plan;
+use super::plan::Plan;
 use super::series::{Cell, Series, seen};
 use crate::rule::WindowTest;
 

@@ -3,7 +3,7 @@
 use vigil_lifecycle::{Condition, Lifecycle, Occurrence, Timing};
 use vigil_model::Timestamp;
 
-use super::evaluate::Plan;
+use super::plan::Plan;
 use super::series::Series;
 
 /// The windows of one episode.

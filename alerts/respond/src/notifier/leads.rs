@@ -222,8 +222,8 @@ impl Notifier {
         let first_try_after = |time| self.incidents.first_tried_after(&incident.names, receiver, time);
         let Some(first_try) = first_try_after(last.map_or(Timestamp::MIN, |last| last.at)) else { return false };
         let given_up = first_try.max(incident.fresh).plus_millis(self.settings.retried_for());
-        // Without such tries, it was this node that was down.
         let round = LATER_TRIES_FOR.min(self.settings.retried_for() / 2);
+        // If nobody has tried since then, a reminder is due, or this node was down.
         let since = given_up.plus_millis(-round).max(now.plus_millis(-self.settings.route(lead.route).repeat));
         now > given_up && first_try_after(since).is_some_and(|at| at.plus_millis(round) <= now)
     }
