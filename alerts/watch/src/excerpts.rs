@@ -7,7 +7,7 @@ use vigil_detect::limits::EXAMPLES_MAX;
 use vigil_detect::{Rule, RuleKind, RuleSet, Scratch, ValueForm, View, Window, WindowTest, finding, with_site};
 use vigil_model::common::CommonField;
 use vigil_model::limits::EPISODE_EVIDENCE_MAX;
-use vigil_model::{EventId, GroupKey, Record, RecordBuilder, Records, Value};
+use vigil_model::{EventId, GroupKey, Record, RecordBuilder, Records, Timestamp, Value};
 
 use vigil_query::common::literal_name;
 use vigil_query::{Field, Fields, Filter, Matcher};
@@ -76,6 +76,11 @@ impl<'r> EventReader<'r> {
         })
     }
 
+    fn is_from_before(&self, id: &EventId, until: Timestamp) -> bool {
+        let Answer::Found(event) = self.event(id) else { return false };
+        event.get(0).is_some_and(|event| event.time() <= until)
+    }
+
     /// Whether one of these excerpts stands for a host as well as this event would.
     fn is_covered<'e>(&self, host: GroupKey, id: &EventId, mut known: impl Iterator<Item = &'e Excerpt>) -> bool {
         known.any(|known| known.host == host && (!known.is_of_restricted || !self.replica.is_trusted(id)))
@@ -111,7 +116,7 @@ impl<'r> EventReader<'r> {
                 Some(host) => !is_covered(host, &excerpts.found),
                 None => detection.lacks_examples || (has_no_labels && excerpts.found.is_empty()),
             };
-            if !is_wanted {
+            if !is_wanted || detection.shared_until.is_some_and(|until| self.is_from_before(id, until)) {
                 continue;
             }
             let has_room = known.len() + excerpts.found.len() < INCIDENT_HOSTS_MAX;

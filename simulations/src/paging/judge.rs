@@ -194,7 +194,8 @@ fn check_is_allowed(incident: &Incident, model: &Model, now: Seconds) -> CheckRe
     let is_allowed = active.is_some_and(|Active { rule, since, logic_since, .. }| {
         let rule = model.as_applied(*rule, opened);
         // Its last evidence may be what only the previous version has counted.
-        let allows = |group| [woke, woke.max(*logic_since)].into_iter().any(|at| model.allows(&rule, group, at, now));
+        let allows =
+            |group| [woke, woke.max(*logic_since)].into_iter().any(|at| model.allows(&rule, group, opened, at, now));
         let first_look = since + 2 * rule.logic.window + rule.logic.grace + 2 * MINUTE;
         let may_be_nameless = |host: &&str| {
             (opened <= first_look && model.has_lost_name(host)) || model.was_left_out_while_logs_expired(host)

@@ -288,7 +288,7 @@ impl Model {
     }
 
     /// Whether an incident may be ongoing. `woke` is when it was opened, or a person last gave it back.
-    pub(super) fn allows(&self, rule: &Rule, group: Group, woke: Seconds, now: Seconds) -> bool {
+    pub(super) fn allows(&self, rule: &Rule, group: Group, opened: Seconds, woke: Seconds, now: Seconds) -> bool {
         let logic = rule.logic;
         let resolve_after = Routing::resolve_after(self.beat);
         let margin = 2 * self.beat + 2 * MINUTE + Routing::GROUP_INTERVAL;
@@ -316,7 +316,7 @@ impl Model {
             let end = if is_aligned { start + window } else { batch.at + window + 1 };
             self.batches(rule, group, start..end).map(|batch| batch.errors).sum::<u64>() >= threshold
         };
-        let from = woke.min(now) - lasts - margin - 30 * self.beat;
+        let from = opened - lasts - margin - 30 * self.beat;
         self.batches(rule, group, from..now + 1)
             .rev()
             .filter(|batch| batch.errors > 0)

@@ -155,7 +155,7 @@ impl Heard {
             && self.last(incident, receiver).is_none()
         {
             let rule = Rule { logic: Logic { excluded: None, ..active.rule.logic }, ..active.rule };
-            ensure(model.allows(&rule, Some(host), now, now), "nobody is paged about a host that sends", what)?;
+            ensure(model.allows(&rule, Some(host), now, now, now), "nobody is paged about a host that sends", what)?;
         }
         let (_, possible) = self.hosts(incident, model);
         ensure(

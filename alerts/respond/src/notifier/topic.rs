@@ -162,7 +162,10 @@ impl Topic {
             // The policy has done the grouping and the waiting.
             Occasion::Page => pending_since,
             Occasion::NewIncident => {
-                let after_grouping = pending_since.plus_millis(route.wait);
+                // A reminder has been pending since the last notification, but each member may have noticed that later.
+                let is_reminded = self.entries.iter().any(|entry| entry.kind == NotificationKind::Repeat);
+                let after_grouping =
+                    if is_reminded { self.after_last(route.wait) } else { pending_since.plus_millis(route.wait) };
                 if self.may_skip_interval(survey) || settings.groups_checks(route) && self.has_new_check(survey) {
                     after_grouping
                 } else {

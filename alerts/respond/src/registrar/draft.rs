@@ -19,8 +19,8 @@ pub(super) struct Draft {
     pub(super) offers: Vec<IncidentId>,
     /// The events of those.
     offered_events: u64,
-    /// The events of earlier incidents that the offer at hand spans too.
-    pub(super) shared_events: Option<u64>,
+    /// What the offer at hand has in common with earlier incidents.
+    pub(super) shared: Option<SharedPart>,
     /// Whether late events or an erasure have taken away its evidence.
     pub(super) is_refuted: bool,
     /// The incidents that those offers are about, including this one.
@@ -35,6 +35,13 @@ pub(super) struct Draft {
     pub(super) is_in_doubt: bool,
 }
 
+/// The beginning of an episode, which belongs to earlier incidents.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct SharedPart {
+    pub(super) events: u64,
+    pub(super) until: Timestamp,
+}
+
 impl Draft {
     pub(super) fn new(recorded: Option<Arc<Case>>, case: Case, decided: Decided) -> Draft {
         let (offers, rivals, excerpts) = Default::default();
@@ -44,7 +51,7 @@ impl Draft {
             decided,
             offers,
             offered_events: 0,
-            shared_events: None,
+            shared: None,
             is_refuted: false,
             rivals,
             is_merged: false,
@@ -67,6 +74,11 @@ impl Draft {
         self.decided.fresh(&self.case)
     }
 
+    /// Whether a case has evidence from after a person has resolved this one.
+    pub(super) fn would_be_reopened_by(&self, other: &Case) -> bool {
+        self.decided.resolved_at().is_some_and(|at| (self.case.episode.due..other.episode.due).contains(&at))
+    }
+
     /// Takes in the evidence of an offer. Offers come in the order of their beginnings.
     pub(super) fn extend(&mut self, offer: &Offer) {
         let offered = &offer.proposal.case;
@@ -78,9 +90,7 @@ impl Draft {
             self.case.late = false;
         }
         // Evidence that is too late for a page is listed, but does not undo a person's resolution.
-        let would_reopen =
-            self.decided.resolved_at().is_some_and(|at| (self.case.episode.due..offered.episode.due).contains(&at));
-        if offer.is_timely || !would_reopen {
+        if offer.is_timely || !self.would_be_reopened_by(offered) {
             self.case.episode.due = self.case.episode.due.max(offered.episode.due);
         }
         let own_part = self.own_part(&offered.episode);
@@ -111,9 +121,9 @@ impl Draft {
 
     /// Returns an episode without what belongs to earlier incidents.
     fn own_part<'e>(&self, offered: &'e Episode) -> Cow<'e, Episode> {
-        let Some(shared) = self.shared_events else { return Cow::Borrowed(offered) };
+        let Some(shared) = self.shared else { return Cow::Borrowed(offered) };
         let Episode { from, evidence, .. } = self.case.episode.clone();
-        Cow::Owned(Episode { from, evidence, count: offered.count.saturating_sub(shared), ..offered.clone() })
+        Cow::Owned(Episode { from, evidence, count: offered.count.saturating_sub(shared.events), ..offered.clone() })
     }
 
     /// Adds the events of an episode to those of the earlier ones. It changes nothing the second time.

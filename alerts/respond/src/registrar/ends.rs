@@ -189,8 +189,12 @@ impl Review<'_> {
         let latest = draft.offers.last().map(|id| &desk.offers[id].proposal.case);
         let is_unsupported = latest.is_none_or(|case| case.ending.end().is_some() && case.episode.due < episode.due);
         let is_overflowing = self.facts.progress.as_ref().is_none_or(|it| it.overflowing.contains(&episode.rule));
-        let would_be_reported =
-            draft.case.lifecycle.is_some() && !is_overflowing && now < episode.due.plus_millis(REPORTED_FOR);
+        let is_recent = now < episode.due.plus_millis(REPORTED_FOR);
+        // If it still held, detection would have found that again since this node started.
+        let is_judged_anew = self.facts.started.is_some_and(|started| {
+            started.max(episode.due).plus(rule.confirms_within) <= self.facts.judged_until(&draft.case, now)
+        });
+        let would_be_reported = draft.case.lifecycle.is_some() && !is_overflowing && (is_recent || is_judged_anew);
         if !is_unsupported || !would_be_reported || !self.deferred.is_empty() {
             desk.unsupported_since.remove(&episode.id);
             return Verdict::GoesOn;
@@ -202,10 +206,11 @@ impl Review<'_> {
         if now >= until {
             // A member that could not read its events may have taken it over into an edited rule, and would reopen it.
             let is_excluded = desk.offers.values().any(|offer| offer.retest == Retest::Excluded);
-            return self.end_now(if is_excluded { EndReason::RuleChanged } else { EndReason::Recovered });
+            let by_itself = if is_recent { EndReason::Recovered } else { EndReason::NoLongerWatched };
+            return self.end_now(if is_excluded { EndReason::RuleChanged } else { by_itself });
         }
         self.wake(until);
-        Verdict::GoesOn
+        if knows_all && is_judged_anew { Verdict::Wait } else { Verdict::GoesOn }
     }
 
     /// Returns when an incident ends unless it gets further evidence.
@@ -229,7 +234,7 @@ impl Review<'_> {
         }
         if draft.recorded.is_some() && self.facts.judged_until(&draft.case, now) < at {
             self.poll(at);
-            return Verdict::GoesOn;
+            return Verdict::Wait;
         }
         // Each day of a historical condition is an incident of its own, which ends with its events.
         let may_still_hold = !draft.case.late && draft.case.lifecycle.is_some_and(|it| it.open().is_some());

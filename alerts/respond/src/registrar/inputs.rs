@@ -31,6 +31,8 @@ pub struct Detection {
     pub examples: Vec<(GroupKey, EventId)>,
     /// Whether the evidence may have hosts that the examples lack.
     pub lacks_examples: bool,
+    /// The time up to which its events belong to earlier incidents, so that their hosts are not its own.
+    pub shared_until: Option<Timestamp>,
     /// When a node accepted its latest event, if known.
     pub arrived: Option<Timestamp>,
     /// How long its recent events took to reach a node, if known.

@@ -53,7 +53,10 @@ impl<'r> Review<'r> {
     fn read(&mut self, draft: &mut Draft, offer: &mut Offer) -> Option<bool> {
         let offered = &offer.proposal.case;
         let excerpts = match &offer.proposal.source {
-            Source::Rule(detection) => self.context.events.excerpts(offered, detection, &self.known(draft)),
+            Source::Rule(detection) => {
+                let own = Detection { shared_until: draft.shared.map(|shared| shared.until), ..detection.clone() };
+                self.context.events.excerpts(offered, &own, &self.known(draft))
+            }
             Source::Alert(None) => Excerpts { is_incomplete: true, ..Excerpts::default() },
             Source::Alert(event) => self.brought(draft, Excerpt { event: *event, ..Excerpt::of(offered) }),
             Source::Report => self.brought(draft, Excerpt::of(offered)),

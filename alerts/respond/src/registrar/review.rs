@@ -6,7 +6,7 @@ use std::sync::Arc;
 use vigil_model::{Episode, IncidentId, Timestamp};
 use vigil_turns::Roster;
 
-use super::draft::Draft;
+use super::draft::{Draft, SharedPart};
 use super::inputs::{Detection, Events, Retest};
 use super::offer::Offer;
 use super::{Desk, Facts, Pattern};
@@ -134,7 +134,7 @@ impl<'r> Review<'r> {
         let latest = places.iter().copied().max_by_key(|place| self.drafts[*place].case.episode.due);
         let related: Vec<IncidentId> = places.iter().map(|place| self.drafts[*place].case.episode.id).collect();
         if let Some(latest) = latest {
-            self.drafts[latest].shared_events = self.events_of_predecessors(latest, &places);
+            self.drafts[latest].shared = self.part_of_predecessors(latest, &places);
         }
         let place = match latest {
             None if is_part_of_sealed => None,
@@ -165,12 +165,14 @@ impl<'r> Review<'r> {
     }
 
     /// Late events may join the episodes of several incidents. Those stay apart, because people have seen them so.
-    /// Returns the events of the earlier ones, if there are any.
-    fn events_of_predecessors(&self, latest: usize, related: &[usize]) -> Option<u64> {
+    /// Returns what belongs to the earlier ones, if there are any.
+    fn part_of_predecessors(&self, latest: usize, related: &[usize]) -> Option<SharedPart> {
         let Case { episode, .. } = Some(&self.drafts[latest].case).filter(|it| it.is_of_log_rule() && !it.late)?;
         let is_predecessor = |draft: &&Draft| draft.case.episode.to < episode.from && !self.is_ongoing(draft);
         let predecessors = related.iter().map(|place| &self.drafts[*place]).filter(is_predecessor);
-        predecessors.map(|draft| draft.case.episode.count).reduce(u64::saturating_add)
+        let until = predecessors.clone().map(|draft| draft.case.episode.to).max()?;
+        let events = predecessors.map(|draft| draft.case.episode.count).fold(0, u64::saturating_add);
+        Some(SharedPart { events, until })
     }
 
     /// Tests the events of an offer with its rule as it is now, unless that was done.
@@ -447,7 +449,9 @@ impl<'r> Review<'r> {
             // Only its source can tell whether two runs of an alert are one.
             None => earlier.rivals.contains(&second.id) || later.rivals.contains(&first.id),
         };
-        are_concurrent && !self.is_sealed(earlier) && !self.is_sealed(later)
+        // Evidence that is too late for a page does not undo a person's resolution.
+        let would_reopen = later.case.late && earlier.would_be_reopened_by(&later.case);
+        are_concurrent && !would_reopen && !self.is_sealed(earlier) && !self.is_sealed(later)
     }
 }
 

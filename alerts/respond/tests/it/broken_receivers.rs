@@ -305,3 +305,16 @@ fn a_refusal_is_reported_once_and_ends_when_the_receiver_accepts_again() {
     world.run_to(5 * 3_600 + 900);
     assert_eq!(messages(&world, REFUSED_RULE).last().map(String::as_str), Some("resolved to spare"));
 }
+
+#[test]
+fn after_giving_up_a_receiver_is_tried_again_when_a_reminder_would_be_due() {
+    let route = "{receiver: ops, repeat_interval: 1h}";
+    let settings = settings(&format!("{{receivers: {{ops: {{{HOOK}}}}}, route: {route}, give_up_after: 20m}}"));
+    let (mut world, _) = begin(Plan { broken: Some(("ops", unavailable())), ..Plan::new(1, settings) });
+    world.run_to(30 * 60);
+    world.plan.broken = None;
+    world.run_to(70 * 60);
+    assert!(messages(&world, "r").is_empty(), "it is not tried all the time");
+    world.run_to(85 * 60);
+    assert_eq!(messages(&world, "r"), ["firing to ops"]);
+}
