@@ -285,19 +285,16 @@ fn a_host_is_still_expected_after_its_rule_has_begun_to_group_by_host() {
 }
 
 #[test]
-fn a_silent_host_keeps_its_acknowledgement_when_the_window_gets_longer() {
+fn a_longer_window_ends_the_incident_of_a_silent_host_until_it_has_passed() {
     let scene = Scene::start(|_| ());
     scene.activate("silent", &format!("{SILENT}query: heartbeat"));
     scene.log("web-1", "heartbeat", 1, Duration::ZERO);
     scene.wait_for_pages("silent", &["firing"]);
-    acknowledge(scene.site(), &of_rule(scene.site(), "silent")[0]);
-    scene.activate("silent", &format!("{}query: heartbeat", SILENT.replace("1m", "10m")));
-    for _ in 0..3 {
-        scene.rest();
-        scene.clock.advance(10 * MINUTE);
-    }
-    scene.rest();
-    assert_eq!(states(scene.site(), "silent"), [json!(["acknowledged", null])]);
+    scene.activate("silent", &format!("{}query: heartbeat", SILENT.replace("1m", "1h")));
+    scene.wait_for_pages("silent", &["firing", "resolved"]);
+    assert_eq!(states(scene.site(), "silent"), [json!(["resolved", "rule_changed"])]);
+    scene.clock.advance(2 * HOUR);
+    scene.wait_for_pages("silent", &["firing", "resolved", "firing"]);
 }
 
 #[test]

@@ -84,9 +84,8 @@ test('an incident appears live, shows its deliveries, and is handled on another 
   await page.goBack();
   await a.api('POST', '/v1/rules/disk-full/disable', {});
   await expect(timeline).toContainText('Resolved automatically');
-  await page.getByRole('button', { name: 'Reopen' }).click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Reopen' }).click();
-  await expect(page.getByRole('dialog')).toContainText('stays resolved');
+  await expect(page.getByRole('button', { name: 'Reopen' })).toBeHidden();
+  await screenshot(page, 'incident-without-rule');
 });
 
 test('filters, bulk actions, risk and silences', async ({ page, nodes }) => {

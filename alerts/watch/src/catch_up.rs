@@ -9,13 +9,13 @@ use std::sync::Arc;
 
 use vigil_detect::window::{Counts, Partial};
 use vigil_detect::{Rule, RuleKind};
-use vigil_model::{GroupKey, LogId, Timestamp};
+use vigil_model::{GroupKey, LogId, NodeId, Timestamp};
 
 use crate::{DetectionRecord, LogEvaluator, RuleBook};
 
 /// How far back it goes at most. New events wait meanwhile.
 const REACH_MS: i64 = 15 * 60_000;
-/// The blocks that are read again for each former group, and for all of them.
+/// The blocks that are read again for each former group, and for all groups of a log.
 const BLOCKS_OF_GROUP_MAX: usize = 32;
 const BLOCKS_MAX: usize = 4_096;
 
@@ -23,6 +23,7 @@ const BLOCKS_MAX: usize = 4_096;
 type Sample = (Timestamp, LogId, u64);
 
 pub struct CatchUp {
+    me: NodeId,
     /// The rules that have missed events.
     book: Arc<RuleBook>,
     from: Timestamp,
@@ -35,14 +36,12 @@ pub struct CatchUp {
 
 impl CatchUp {
     /// Returns `None` if the rules in `book` record nothing that the `previous` ones did not.
-    pub fn between(previous: &RuleBook, book: &RuleBook, now: Timestamp) -> Option<CatchUp> {
-        let activated = |book: &RuleBook, rule: &Rule| book.watched.by_id.get(&rule.id).map(|it| it.activated);
-        let is_new = |rule: &&Rule| {
-            activated(book, rule) != activated(previous, rule)
-                && recorded(book, &rule.id) != recorded(previous, &rule.id)
+    pub fn between(me: NodeId, previous: &RuleBook, book: &RuleBook, now: Timestamp) -> Option<CatchUp> {
+        let is_new = |Rule { id, .. }: &&Rule| {
+            book.activated(id) != previous.activated(id) && book.recorded(id) != previous.recorded(id)
         };
         let new: Vec<&Rule> = book.rules.iter().filter(is_new).collect();
-        let from = new.iter().filter_map(|rule| activated(book, rule)).min()?.max(now.plus_millis(-REACH_MS));
+        let from = new.iter().filter_map(|rule| book.activated(&rule.id)).min()?.max(now.plus_millis(-REACH_MS));
         let needed: BTreeSet<&String> =
             new.iter().flat_map(|rule| book.with_referenced(rule)).map(|it| &it.id).collect();
         let regrouped = book.only(|rule| {
@@ -52,6 +51,7 @@ impl CatchUp {
         // A finding carries what all correlations need to know about its event.
         let book = book.only(|rule| needed.contains(&rule.id) || matches!(rule.kind, RuleKind::Correlation(_)));
         Some(CatchUp {
+            me,
             book: Arc::new(book),
             from,
             counted: Vec::new(),
@@ -63,8 +63,13 @@ impl CatchUp {
     /// Takes a record that is read back from the log.
     pub fn note(&mut self, record: &DetectionRecord) {
         let DetectionRecord::Partial(partial) = record else { return };
-        if recorded(&self.book, &partial.rule) == Some(partial.counted) {
-            self.counted.push(partial.clone());
+        if partial.log.node != self.me {
+            return;
+        }
+        if self.book.recorded(&partial.rule) == Some(partial.counted) {
+            // Earlier events are too late for a page, and the counts of days would take much memory.
+            let is_recent = partial.tally.times.1 >= self.from.plus_millis(-REACH_MS);
+            self.counted.extend(is_recent.then(|| partial.clone()));
         } else if self.regrouped.rule(&partial.rule).is_some() {
             let samples = self.samples.entry((partial.rule.clone(), partial.group, partial.log)).or_default();
             let evidence = partial.tally.evidence.iter().map(|timed| timed.event);
@@ -94,16 +99,8 @@ impl CatchUp {
     /// begin at [`LogEvaluator::first_unseen`].
     pub fn evaluator(&self, log: LogId, end: u64, sealed: impl Fn(u64) -> Option<Timestamp>) -> Option<LogEvaluator> {
         let first = (0..end).rev().take_while(|seq| sealed(*seq) >= Some(self.from)).last()?;
-        let mut evaluator = LogEvaluator::new(self.book.clone(), log, first);
+        let mut evaluator = LogEvaluator::catching_up(self.book.clone(), log, first);
         evaluator.switch_log(log, Counts::resume(log, first, &self.book.rules, &self.counted), first);
         Some(evaluator)
-    }
-}
-
-/// Returns the hash of all that decides what a rule records about an event.
-fn recorded(book: &RuleBook, id: &str) -> Option<[u8; 8]> {
-    match &book.rule(id)?.kind {
-        RuleKind::Window(window) => Some(window.counted()),
-        RuleKind::Match(_) | RuleKind::Correlation(_) => book.watched.by_id.get(id).map(|rule| rule.definition),
     }
 }

@@ -266,7 +266,6 @@ impl Episodes {
         Detection {
             examples: examples.iter().chain(&later_examples).map(|example| (example.host, example.event)).collect(),
             lacks_examples,
-            shared_until: None,
             arrived: last_of_logs.values().filter_map(|event| replica.arrived(event)).max(),
             delay,
             is_inherited,

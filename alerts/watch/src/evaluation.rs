@@ -43,6 +43,8 @@ pub struct LogEvaluator {
     rule_evaluator: RuleEvaluator,
     aspects: Aspects,
     reads_site: bool,
+    /// Whether it skips the events that this node has accepted before a rule was activated.
+    heeds_activations: bool,
     /// The first events since the rules changed; `None` once they have been used for tuning.
     sample: Option<Vec<Arc<Records>>>,
     counts: Counts,
@@ -70,6 +72,7 @@ impl LogEvaluator {
         let counted = Timestamp::MIN;
         LogEvaluator {
             reads_site: active.rules.iter().any(Rule::reads_site),
+            heeds_activations: false,
             active,
             rule_evaluator,
             aspects,
@@ -83,6 +86,11 @@ impl LogEvaluator {
             counted,
             cut_at: None,
         }
+    }
+
+    /// Creates an evaluator for blocks of which some are older than some of the rules.
+    pub(crate) fn catching_up(active: Arc<RuleBook>, log: LogId, next: u64) -> LogEvaluator {
+        LogEvaluator { heeds_activations: true, ..LogEvaluator::new(active, log, next) }
     }
 
     /// Creates an evaluator for some of the blocks from `next` on. Its counts only show that their groups exist.
@@ -126,6 +134,7 @@ impl LogEvaluator {
                 let record = sited.as_ref().and_then(|sited| sited.get(0)).unwrap_or(record);
                 let id = EventId { log: batch.log, seq: batch.seq, class: batch.class, offset };
                 self.rule_evaluator.each(record, |rule, record| match &rule.kind {
+                    _ if self.heeds_activations && self.active.activated(&rule.id) > Some(received) => {}
                     RuleKind::Match(_) => {
                         let finding = Finding::of(rule, &View::of(rule, record), id, &self.aspects);
                         let finding = finding.expect("a record has a time, and the rule looks for single events");

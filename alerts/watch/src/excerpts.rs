@@ -104,7 +104,14 @@ impl<'r> EventReader<'r> {
         first.chain(detection.examples.iter().map(|(_, id)| id).take(EVENTS_TRIED_MAX))
     }
 
-    fn of_each_host(&self, case: &Case, detection: &Detection, rule: &Rule, known: &[&Excerpt]) -> Excerpts {
+    fn of_each_host(
+        &self,
+        case: &Case,
+        detection: &Detection,
+        rule: &Rule,
+        known: &[&Excerpt],
+        after: Option<Timestamp>,
+    ) -> Excerpts {
         let mut excerpts = Excerpts::default();
         let mut unnamed = BTreeSet::new();
         let examples = detection.examples.iter().map(|(host, id)| (Some(*host), id));
@@ -116,7 +123,7 @@ impl<'r> EventReader<'r> {
                 Some(host) => !is_covered(host, &excerpts.found),
                 None => detection.lacks_examples || (has_no_labels && excerpts.found.is_empty()),
             };
-            if !is_wanted || detection.shared_until.is_some_and(|until| self.is_from_before(id, until)) {
+            if !is_wanted || after.is_some_and(|until| self.is_from_before(id, until)) {
                 continue;
             }
             let has_room = known.len() + excerpts.found.len() < INCIDENT_HOSTS_MAX;
@@ -136,9 +143,9 @@ impl<'r> EventReader<'r> {
 }
 
 impl Events for EventReader<'_> {
-    fn excerpts(&self, case: &Case, detection: &Detection, known: &[&Excerpt]) -> Excerpts {
+    fn excerpts(&self, case: &Case, detection: &Detection, known: &[&Excerpt], after: Option<Timestamp>) -> Excerpts {
         match self.book.rule(&case.episode.rule) {
-            Some(rule) if !rule.is_per_host() => self.of_each_host(case, detection, rule, known),
+            Some(rule) if !rule.is_per_host() => self.of_each_host(case, detection, rule, known, after),
             rule => self.of_one_host(case, detection, rule, known),
         }
     }

@@ -6,17 +6,19 @@ use std::time::Duration;
 
 use vigil_detect::{Rule, RuleKind};
 use vigil_model::{Hash, Timestamp};
-use vigil_respond::registrar::{EarlierActivations, Pattern, WatchedRule, WatchedRules};
+use vigil_respond::registrar::{Pattern, RecentTimes, WatchedRule, WatchedRules};
 
 /// When the document of a rule was activated.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Activation {
     /// With its present text.
     pub at: Timestamp,
-    /// When it last became active again, if it was ever deactivated.
+    /// When it last had to learn its groups anew, as after a deactivation.
     pub resumed_at: Option<Timestamp>,
-    /// The activations before that since then.
-    pub earlier: EarlierActivations,
+    /// The activation before this one, unless it was deactivated in between.
+    previous: Option<Timestamp>,
+    /// The activations that may have changed what it counts.
+    recounts: RecentTimes,
 }
 
 impl Activation {
@@ -27,16 +29,18 @@ impl Activation {
         for (at, is_active) in choices {
             let resumed_at = activation.map_or(was_deactivated.then_some(at), |earlier| earlier.resumed_at);
             was_deactivated |= !is_active;
-            let mut earlier = EarlierActivations::default();
-            if let Some(previous) = activation {
-                earlier = previous.earlier;
-                earlier.rotate_right(1);
-                earlier[0] = Some(previous.at);
-            }
-            activation = is_active.then_some(Activation { at, resumed_at, earlier });
+            let previous = activation.map(|previous| previous.at);
+            let recounts = with_latest(at, activation.unwrap_or_default().recounts);
+            activation = is_active.then_some(Activation { at, resumed_at, previous, recounts });
         }
         activation
     }
+}
+
+fn with_latest(at: Timestamp, mut times: RecentTimes) -> RecentTimes {
+    times.rotate_right(1);
+    times[0] = Some(at);
+    times
 }
 
 #[derive(Debug, Default)]
@@ -66,6 +70,39 @@ impl RuleBook {
         };
         book.watched = Arc::new(WatchedRules { generation, by_id: book.by_id.iter().map(watch).collect(), unreadable });
         book
+    }
+
+    /// Adds what only the previous texts can tell about the last edits. After a start, any edit may have changed anything.
+    pub fn following(self, previous: &RuleBook) -> RuleBook {
+        let activation_of = |rule: &Rule| {
+            let mut activation = self.by_id[&rule.id].1;
+            let (Some(former_rule), Some((_, former))) = (previous.rule(&rule.id), previous.by_id.get(&rule.id)) else {
+                return activation;
+            };
+            // The samples from which it takes its new groups do not cover the present window.
+            let regrouped_at = (former_rule.group_by() != rule.group_by()).then_some(activation.at);
+            activation.resumed_at = activation.resumed_at.max(former.resumed_at).max(regrouped_at);
+            if activation.at == former.at || activation.previous == Some(former.at) {
+                let counts_alike = self.recorded(&rule.id) == previous.recorded(&rule.id);
+                activation.recounts =
+                    if counts_alike { former.recounts } else { with_latest(activation.at, former.recounts) };
+            }
+            activation
+        };
+        let WatchedRules { generation, unreadable, .. } = &*self.watched;
+        RuleBook::new(self.rules.clone(), self.set, *generation, unreadable.clone(), activation_of)
+    }
+
+    /// Returns the hash of all that decides what a rule records about an event.
+    pub(crate) fn recorded(&self, id: &str) -> Option<[u8; 8]> {
+        match &self.rule(id)?.kind {
+            RuleKind::Window(window) => Some(window.counted()),
+            RuleKind::Match(_) | RuleKind::Correlation(_) => self.watched.by_id.get(id).map(|rule| rule.definition),
+        }
+    }
+
+    pub(crate) fn activated(&self, id: &str) -> Option<Timestamp> {
+        self.watched.by_id.get(id).map(|rule| rule.activated)
     }
 
     /// That of a correlation changes with the rules that it refers to.
@@ -144,7 +181,7 @@ fn watched(rule: &Rule, definition: [u8; 8], activation: Activation) -> WatchedR
         pattern,
         span: Duration::from_nanos(span.unsigned_abs()),
         activated: activation.at,
-        earlier_activations: activation.earlier,
+        recounts: activation.recounts,
         confirms_within,
     }
 }
@@ -162,5 +199,17 @@ mod tests {
         assert_eq!(after(&[true, true]), Some((2, None)));
         assert_eq!(after(&[true, false]), None);
         assert_eq!(after(&[true, false, true, true]), Some((4, Some(3))));
+    }
+
+    #[test]
+    fn only_an_edit_of_what_a_rule_counts_casts_doubt_on_its_counts() {
+        let mut book = RuleBook::default();
+        for (edits, (title, query)) in (1..).zip([("a", "backup"), ("b", "backup"), ("b", "bakup"), ("c", "bakup")]) {
+            let text = format!("title: {title}\nid: r\nquery: {query}\nwindow: 1d\nwhen: count < 1\n");
+            let activation = Activation::after((1..=edits).map(|at| (Timestamp(at), true))).expect("it is active");
+            let rules = vigil_detect::read("r.yml", &text).0.into();
+            book = RuleBook::new(rules, Hash::ZERO, 0, BTreeSet::new(), |_| activation).following(&book);
+        }
+        assert_eq!(book.watched.by_id["r"].recounts[..3], [Some(Timestamp(3)), Some(Timestamp(1)), None]);
     }
 }

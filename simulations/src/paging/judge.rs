@@ -264,7 +264,10 @@ fn is_true(reason: EndReason, known: &Known, model: &Model, now: Seconds) -> boo
             choices.any(Option::is_none) || (kind == Kind::Absence && !is_back_since(incident.case.episode.to))
         }
         EndReason::Recovered if kind == Kind::Absence => {
-            is_back_since(incident.case.episode.from) || model.was_disturbed_since(seconds(incident.case.episode.from))
+            // The window of an edited rule may begin earlier, and late events may fall into that part.
+            let earlier_by = model.rules.get(&kind).filter(|_| is_edited).map_or(0, |active| active.rule.logic.window);
+            let from = incident.case.episode.from;
+            is_back_since(from.plus_millis(-1_000 * earlier_by)) || model.was_disturbed_since(seconds(from))
         }
         EndReason::Recovered => now >= known.lasts_until || is_edited,
     }

@@ -198,7 +198,7 @@ impl Process {
     }
 
     fn change_rules(&mut self, logs: &Logs, now: Timestamp) {
-        let book = Arc::new(self.rule_book());
+        let book = Arc::new(self.rule_book().following(self.episodes.book()));
         let mut episodes = Episodes::new(node(self.member), book.clone(), now, WINDOW_BYTES);
         episodes.inherit_outages(&self.episodes);
         let from = if self.mutant == Some(Mutant::ForgottenHosts) && self.followed > 0 {
@@ -206,7 +206,8 @@ impl Process {
         } else {
             episodes.reads_from(now)
         };
-        let mut catch_up = CatchUp::between(self.episodes.book(), &book, now).filter(|_| self.followed > 0);
+        let mut catch_up =
+            CatchUp::between(node(self.member), self.episodes.book(), &book, now).filter(|_| self.followed > 0);
         for place in &logs.arrivals[self.member] {
             let block = logs.block(*place);
             let (Content::Findings(records), true) = (&block.content, block.sealed >= from) else { continue };

@@ -226,7 +226,8 @@ impl Model {
     /// applies the rules that it has missed to its last minutes.
     fn outlasts_disturbance(&self, kind: Kind, batch: &Batch) -> bool {
         let is_caught_up = self.last_choice(kind) + MINUTE < self.disturbed_since
-            || batch.arrived + Routing::PAGE_WITHIN > self.whole_since + MINUTE;
+            || (batch.arrived >= self.last_choice(kind)
+                && batch.arrived + Routing::PAGE_WITHIN > self.whole_since + MINUTE);
         !kind.ends_by_itself() && batch.arrived == batch.at && is_caught_up
     }
 
@@ -247,7 +248,10 @@ impl Model {
         let counted_by = self.choices.iter().rfind(|(at, kind, _)| *kind == rule.kind && *at <= last.arrived);
         let was_counted = counted_by.and_then(|(.., rule)| *rule).is_some_and(|rule| rule.logic.excluded != group);
         // Only its events could show that a later version includes it again.
-        let is_forgotten = last.at <= self.logs_expired_until && self.was_left_out_while_logs_expired(last.host);
+        let had_lapsed = |earlier: Rule| earlier.kind == rule.kind && last.at + earlier.logic.remember < now;
+        let was_dropped = self.was_left_out_while_logs_expired(last.host)
+            || self.choices.iter().filter_map(|(.., rule)| *rule).any(had_lapsed);
+        let is_forgotten = last.at <= self.logs_expired_until && was_dropped;
         let is_expected = was_counted
             && !is_forgotten
             && last.at >= since

@@ -15,7 +15,7 @@ const NODE: NodeId = NodeId([1; 32]);
 struct NoEvents;
 
 impl Events for NoEvents {
-    fn excerpts(&self, _: &Case, _: &Detection, _: &[&Excerpt]) -> Excerpts {
+    fn excerpts(&self, _: &Case, _: &Detection, _: &[&Excerpt], _: Option<Timestamp>) -> Excerpts {
         Excerpts::default()
     }
 

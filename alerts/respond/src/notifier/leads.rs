@@ -202,7 +202,9 @@ impl Notifier {
             kind == NotificationKind::First && has_relapsed_since(incident, last) && last.is_some_and(goes_on);
         match lead.refine(kind, &self.settings, now) {
             NotificationKind::Nothing(Suppression::Paged) if corrects_resolution => NotificationKind::First,
-            NotificationKind::First if self.is_resting(incident, receiver, lead, last, now) => {
+            NotificationKind::First | NotificationKind::Page(_)
+                if self.is_resting(incident, receiver, lead, last, now) =>
+            {
                 NotificationKind::Nothing(Suppression::GivenUp)
             }
             kind => kind,
@@ -221,7 +223,8 @@ impl Notifier {
     ) -> bool {
         let first_try_after = |time| self.incidents.first_tried_after(&incident.names, receiver, time);
         let Some(first_try) = first_try_after(last.map_or(Timestamp::MIN, |last| last.at)) else { return false };
-        let given_up = first_try.max(incident.fresh).plus_millis(self.settings.retried_for());
+        let last_news = lead.page.map_or(incident.fresh, |(_, due)| due);
+        let given_up = first_try.max(last_news).plus_millis(self.settings.retried_for());
         let round = LATER_TRIES_FOR.min(self.settings.retried_for() / 2);
         // If nobody has tried since then, a reminder is due, or this node was down.
         let since = given_up.plus_millis(-round).max(now.plus_millis(-self.settings.route(lead.route).repeat));
@@ -258,7 +261,7 @@ impl Lead {
         match self.page {
             Some((page, due)) if now <= due.plus_millis(settings.retried_for()) => NotificationKind::Page(page),
             _ if self.is_direct => kind,
-            Some(_) => NotificationKind::Nothing(Suppression::GivenUp),
+            Some((page, _)) => NotificationKind::Page(page),
             None => NotificationKind::Nothing(Suppression::Paged),
         }
     }

@@ -56,8 +56,8 @@ pub(super) struct PendingNotification<'s> {
     pub(super) reason: Option<EndReason>,
     /// Most severe first; never empty.
     pub(super) incidents: Vec<&'s Incident>,
-    /// Those of them that the receiver recently learned of in this thread, and that only accompany new ones. Its record
-    /// omits them; otherwise a busy topic would record every open incident at each interval.
+    /// Those of them that the receiver recently learned of in this thread, and that only accompany new ones. While all
+    /// members are reachable its record omits them, or a busy topic would record every open incident at each interval.
     pub(super) known: BTreeSet<IncidentId>,
     /// The pages of escalations that it delivers.
     pub(super) pages: BTreeMap<IncidentId, PageId>,

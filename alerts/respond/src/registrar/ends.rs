@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use vigil_model::{IncidentId, Timestamp};
 
 use super::draft::Draft;
-use super::inputs::{Detection, Retest, WatchedRule};
+use super::inputs::{Detection, Retest};
 use super::offer::Offer;
 use super::review::{Context, Review};
 use super::{Desk, Pattern};
@@ -22,8 +22,6 @@ const REPORTED_FOR: i64 = 23 * 3_600_000;
 /// What one reason for an end says about an incident.
 enum Verdict {
     GoesOn,
-    /// It goes on, whatever the other reasons say.
-    Stays,
     /// This node does not know enough yet.
     Wait,
     Ends(End),
@@ -38,7 +36,6 @@ impl Review<'_> {
         for reason in [Review::after_edit, Review::after_recovery, Review::without_support, Review::when_quiet] {
             match reason(self, place, desk) {
                 Verdict::GoesOn => {}
-                Verdict::Stays => return,
                 Verdict::Wait => return self.drafts[place].is_in_doubt = true,
                 Verdict::Ends(end) => return self.drafts[place].case.ending = Ending::Ended(end),
             }
@@ -69,10 +66,6 @@ impl Review<'_> {
         }
         let Some(rule) = self.facts.rule_of(case) else { return self.end_now(EndReason::NoLongerWatched) };
         if rule.definition != version.definition {
-            if self.awaits_longer_window(&self.drafts[place], rule, desk) {
-                self.poll(rule.activated);
-                return Verdict::Stays;
-            }
             match self.is_supported(place, rule.pattern, desk) {
                 Some(true) => {}
                 Some(false) => return self.end_now(EndReason::RuleChanged),
@@ -86,14 +79,6 @@ impl Review<'_> {
             case.filing.version = RuleVersion { generation: rules.generation, definition: rule.definition };
         }
         Verdict::GoesOn
-    }
-
-    /// Whether a sender has been silent for the previous window of its rule, and may yet be for the present one.
-    fn awaits_longer_window(&self, draft: &Draft, rule: &WatchedRule, desk: &Desk) -> bool {
-        let episode = &draft.case.episode;
-        let is_silence = rule.pattern == Pattern::Shortfall && episode.count == 0;
-        let is_unjudged = self.facts.judged_until(&draft.case, self.context.now) < episode.from.plus(2 * rule.span);
-        is_silence && is_unjudged && desk.offers.is_empty()
     }
 
     /// Returns `None` while that is not known.
@@ -233,8 +218,10 @@ impl Review<'_> {
             return Verdict::GoesOn;
         }
         if draft.recorded.is_some() && self.facts.judged_until(&draft.case, now) < at {
+            // After a pause of this node, a reminder would be about an incident that is about to end.
+            let is_behind = self.facts.progress.as_ref().is_some_and(|progress| progress.until < at);
             self.poll(at);
-            return Verdict::Wait;
+            return if is_behind { Verdict::Wait } else { Verdict::GoesOn };
         }
         // Each day of a historical condition is an incident of its own, which ends with its events.
         let may_still_hold = !draft.case.late && draft.case.lifecycle.is_some_and(|it| it.open().is_some());

@@ -31,8 +31,6 @@ pub struct Detection {
     pub examples: Vec<(GroupKey, EventId)>,
     /// Whether the evidence may have hosts that the examples lack.
     pub lacks_examples: bool,
-    /// The time up to which its events belong to earlier incidents, so that their hosts are not its own.
-    pub shared_until: Option<Timestamp>,
     /// When a node accepted its latest event, if known.
     pub arrived: Option<Timestamp>,
     /// How long its recent events took to reach a node, if known.
@@ -76,13 +74,14 @@ pub struct WatchedRule {
     pub span: Duration,
     /// When its present text was activated.
     pub activated: Timestamp,
-    pub earlier_activations: EarlierActivations,
+    /// When it may have begun to count other events.
+    pub recounts: RecentTimes,
     /// How long after its last evidence the rule may take to end an incident by itself.
     pub confirms_within: Duration,
 }
 
-/// When the last versions before the present one were activated, the latest first.
-pub type EarlierActivations = [Option<Timestamp>; 8];
+/// The last times at which something has happened, the latest first.
+pub type RecentTimes = [Option<Timestamp>; 8];
 
 /// What a rule looks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,8 +116,9 @@ pub struct BlindSpots {
 
 /// Reads the events behind episodes. It answers at once, and fetches what it lacks for a later call.
 pub trait Events {
-    /// Returns the excerpts that an incident with the `known` ones needs for a case.
-    fn excerpts(&self, case: &Case, detection: &Detection, known: &[&Excerpt]) -> Excerpts;
+    /// Returns the excerpts that an incident with the `known` ones needs for a case. Only its events after the time
+    /// `after` name hosts, because the others belong to earlier incidents.
+    fn excerpts(&self, case: &Case, detection: &Detection, known: &[&Excerpt], after: Option<Timestamp>) -> Excerpts;
 
     /// Whether all the evidence that a case lists is erased, or comes from a stolen key.
     fn are_void(&self, case: &Case) -> bool;

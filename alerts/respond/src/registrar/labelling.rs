@@ -54,8 +54,8 @@ impl<'r> Review<'r> {
         let offered = &offer.proposal.case;
         let excerpts = match &offer.proposal.source {
             Source::Rule(detection) => {
-                let own = Detection { shared_until: draft.shared.map(|shared| shared.until), ..detection.clone() };
-                self.context.events.excerpts(offered, &own, &self.known(draft))
+                let after = draft.shared.map(|shared| shared.until);
+                self.context.events.excerpts(offered, detection, &self.known(draft), after)
             }
             Source::Alert(None) => Excerpts { is_incomplete: true, ..Excerpts::default() },
             Source::Alert(event) => self.brought(draft, Excerpt { event: *event, ..Excerpt::of(offered) }),
@@ -102,7 +102,7 @@ impl<'r> Review<'r> {
     /// Labels an incident whose episodes detection no longer reports, as after the erasure of an event.
     fn read_evidence(&mut self, draft: &mut Draft) {
         let detection = Detection { lacks_examples: true, ..Detection::default() };
-        let Excerpts { found, is_incomplete, .. } = self.context.events.excerpts(&draft.case, &detection, &[]);
+        let Excerpts { found, is_incomplete, .. } = self.context.events.excerpts(&draft.case, &detection, &[], None);
         let stated = draft.case.filing.stated;
         if found.is_empty() && is_incomplete && (!draft.is_over() || self.context.now < stated.plus_millis(RETRIED_FOR))
         {

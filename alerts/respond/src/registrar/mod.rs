@@ -30,7 +30,7 @@ use vigil_model::{IncidentId, NodeId, Timestamp, TopicId};
 use vigil_turns::{Place, Roster, policies};
 
 pub use self::inputs::{
-    BlindSpots, Detection, DetectionProgress, EarlierActivations, Events, Excerpts, Pattern, Proposal, Retest, Source,
+    BlindSpots, Detection, DetectionProgress, Events, Excerpts, Pattern, Proposal, RecentTimes, Retest, Source,
     WatchedRule, WatchedRules,
 };
 pub(crate) use self::review::Context;

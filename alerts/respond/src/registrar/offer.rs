@@ -105,11 +105,10 @@ impl Offer {
         };
         let Episode { from, to, .. } = *self.episode();
         let last_event = self.proposal.detection().and_then(|it| it.arrived).map_or(from, |arrived| arrived.min(from));
-        let Some(since) = rule.earlier_activations.into_iter().flatten().filter(|at| *at > last_event).min() else {
-            return false;
-        };
-        let has_counted_window = from.plus(rule.span) <= since || rule.activated.plus(rule.span) <= to;
-        let is_negligible = rule.activated <= since.plus(rule.span / 100);
+        let [Some(until), earlier @ ..] = rule.recounts else { return false };
+        let Some(since) = earlier.into_iter().flatten().filter(|at| *at > last_event).min() else { return false };
+        let has_counted_window = from.plus(rule.span) <= since || until.plus(rule.span) <= to;
+        let is_negligible = until <= since.plus(rule.span / 100);
         !has_counted_window && !is_negligible
     }
 

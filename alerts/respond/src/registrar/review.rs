@@ -332,7 +332,7 @@ impl<'r> Review<'r> {
         Some(self.drafts.len() - 1)
     }
 
-    /// Returns an id for an episode whose names belong to incidents that edits have ended. All members find the same.
+    /// Returns an id for an episode whose names belong to incidents that edits have ended.
     fn unused_id(&self, episode: &Episode, after: Timestamp) -> IncidentId {
         let mut ids = (after.0..).map(|at| IncidentId::of(&episode.rule, &episode.group, Timestamp(at)));
         ids.find(|id| self.context.incidents.ledger.id_of(*id).is_none()).expect("the ledger is finite")

@@ -318,3 +318,12 @@ fn after_giving_up_a_receiver_is_tried_again_when_a_reminder_would_be_due() {
     world.run_to(85 * 60);
     assert_eq!(messages(&world, "r"), ["firing to ops"]);
 }
+
+#[test]
+fn a_page_of_a_policy_is_tried_again_after_giving_up() {
+    let (mut world, _) = begin(Plan { broken: Some(("ana", unavailable())), ..Plan::new(1, with_policy(&chain())) });
+    world.rest_to(6 * 3_600);
+    world.plan.broken = None;
+    world.rest_to(10 * 3_600);
+    assert!(messages(&world, "r").contains(&"firing to ana".to_owned()));
+}

@@ -60,7 +60,7 @@ pub(crate) fn notifier(me: u8, settings: Settings) -> Notifier {
         pattern: Pattern::Window,
         span: Duration::ZERO,
         activated: Timestamp(0),
-        earlier_activations: Default::default(),
+        recounts: Default::default(),
         confirms_within: Duration::ZERO,
     };
     let by_id = ["brute-force", "disk", "r", "silent", "tries"].map(|id| (id.to_owned(), rule)).into();
@@ -83,7 +83,7 @@ pub(crate) fn proposed(case: Case) -> Input {
 struct OwnLabels;
 
 impl Events for OwnLabels {
-    fn excerpts(&self, case: &Case, _: &Detection, known: &[&Excerpt]) -> Excerpts {
+    fn excerpts(&self, case: &Case, _: &Detection, known: &[&Excerpt], _: Option<Timestamp>) -> Excerpts {
         Excerpts { found: Vec::from_iter(known.is_empty().then(|| Excerpt::of(case))), ..Excerpts::default() }
     }
 

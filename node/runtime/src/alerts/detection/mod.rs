@@ -9,6 +9,7 @@ mod outages;
 mod recall;
 mod replay;
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -26,6 +27,7 @@ use vigil_watch::{Body, CatchUp, DetectionRecord, Episodes, Load, LogEvaluator, 
 use self::erased::Erased;
 pub(super) use self::outages::RoundStart;
 use self::recall::Recall;
+use self::replay::Backlog;
 use super::context::AlertContext;
 use super::outbox::{BUSY, GATHER, Outbox};
 use super::replica::LocalReplica;
@@ -86,6 +88,8 @@ pub(super) struct Detector {
     context: AlertContext,
     active: ActiveRules,
     evaluator: LogEvaluator,
+    /// The events that new rules have missed. Further events wait until those are evaluated.
+    backlogs: VecDeque<Backlog>,
     episodes: Episodes,
     erased: Erased,
     recall: Recall,
@@ -122,6 +126,7 @@ impl Detector {
         let active = context.rules.now();
         let mut detector = Detector {
             evaluator: LogEvaluator::new(active.book.clone(), context.log, 0),
+            backlogs: VecDeque::new(),
             episodes: new_episodes(&context, &active, now),
             active,
             erased: Erased::default(),
@@ -192,7 +197,8 @@ impl Detector {
     }
 
     fn next(&self, now: Timestamp) -> Next {
-        if self.is_behind() || !self.outbox.is_empty() || self.recall.has_work() || self.pause.is_some() {
+        let has_old_work = self.recall.has_work() || !self.backlogs.is_empty();
+        if self.is_behind() || !self.outbox.is_empty() || has_old_work || self.pause.is_some() {
             return Next::After(BUSY);
         }
         if now.minus(ACTIVE_FOR) < self.active_at {
@@ -209,12 +215,13 @@ impl Detector {
         self.outbox.advance();
         self.follow_rules(now);
         if self.upto > Timestamp::MIN && self.stepped.plus(PAUSE_NOTICED) < now && !self.active.rules.is_empty() {
-            let from = self.pause.map_or(self.upto, |pause| pause.from);
-            self.pause = Some(Pause { from, until: now, are_counts_written: false });
+            self.pause.get_or_insert(Pause { from: self.upto, until: now, are_counts_written: false });
         }
         self.stepped = now;
         // Backpressure: while the log accepts no writes, findings would only pile up here.
-        if self.outbox.is_empty() {
+        if self.outbox.is_empty() && !self.backlogs.is_empty() {
+            self.work_off_backlog(now);
+        } else if self.outbox.is_empty() {
             self.follow_log(now);
             self.follow_findings(now);
             let is_read = self.outbox.is_empty() && !self.is_behind();
@@ -283,6 +290,7 @@ impl Detector {
         let active = self.rules.borrow().clone();
         if (active.version() != self.active.version() || self.episodes.needs_reload(now))
             && self.outbox.is_empty()
+            && self.backlogs.is_empty()
             && let Err(error) = self.change_rules(active, now)
         {
             tracing::error!(%error, "cannot read findings for the new rules; the previous rules stay in force");
@@ -292,14 +300,14 @@ impl Detector {
     fn change_rules(&mut self, active: ActiveRules, now: Timestamp) -> Result<(), StoreError> {
         let mut episodes = new_episodes(&self.context, &active, now);
         episodes.inherit_outages(&self.episodes);
-        let mut catch_up = CatchUp::between(&self.active.book, &active.book, now);
+        let mut catch_up = CatchUp::between(self.context.log.node, &self.active.book, &active.book, now);
         self.findings = self.read_findings(&mut episodes, &mut catch_up, now)?;
         self.evaluator.finish(now, &mut self.outbox);
         tracing::info!(rules = active.rules.len(), "these rules are in force");
         self.episodes = episodes;
         self.active = active;
         let next = self.evaluator.next();
-        catch_up.into_iter().for_each(|catch_up| self.catch_up(&catch_up, next, now));
+        catch_up.into_iter().for_each(|catch_up| self.plan_catch_up(&catch_up, next));
         self.evaluator = LogEvaluator::new(self.active.book.clone(), self.context.log, next);
         self.reported = None;
         Ok(())

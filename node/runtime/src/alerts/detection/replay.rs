@@ -1,6 +1,6 @@
 //! Goes back in the log: reloads findings at startup and when the rules change, and evaluates events that were missed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 use std::sync::atomic::Ordering;
 
@@ -18,6 +18,16 @@ use crate::index::reader::{Body, Reading, Want};
 
 /// Of a log without a cursor, the blocks of this last time are evaluated. Detection writes its first cursor far sooner.
 const UNMARKED_MS_MAX: i64 = 15 * 60_000;
+
+/// The blocks of a backlog that one step evaluates, so that its findings do not pile up.
+const BACKLOG_STEP_BLOCKS: usize = 64;
+
+/// Blocks of one log that some rules have yet to see.
+pub(super) struct Backlog {
+    evaluator: LogEvaluator,
+    log: LogId,
+    blocks: VecDeque<u64>,
+}
 
 impl Detector {
     /// Loads the findings from the log, then evaluates the events that the previous process left unprocessed.
@@ -88,35 +98,39 @@ impl Detector {
         )
     }
 
-    /// Evaluates the events that new rules have missed. Those of the current log end before the block `next`.
-    pub(super) fn catch_up(&mut self, catch_up: &CatchUp, next: u64, now: Timestamp) {
+    /// Notes the events that new rules have missed. Those of the current log end before the block `next`.
+    pub(super) fn plan_catch_up(&mut self, catch_up: &CatchUp, next: u64) {
         let store = self.context.store.clone();
         let current = self.context.log;
-        for head in store.log_heads().into_iter().filter(|head| head.log.node == current.node) {
-            let end = if head.log == current { next } else { head.seq + 1 };
-            let sealed = |seq| sealed(&*store, BlockRef { log: head.number, seq });
-            if let Some(evaluator) = catch_up.evaluator(head.log, end, sealed) {
-                let blocks = evaluator.first_unseen()..end;
-                self.go_over(evaluator, head.log, [blocks], now);
+        for LogHead { log, number, seq, .. } in store.log_heads().into_iter().filter(|it| it.log.node == current.node) {
+            let end = if log == current { next } else { seq + 1 };
+            if let Some(evaluator) = catch_up.evaluator(log, end, |seq| sealed(&*store, BlockRef { log: number, seq }))
+            {
+                let blocks = (evaluator.first_unseen()..end).collect();
+                self.backlogs.push_back(Backlog { evaluator, log, blocks });
             }
-            if let Some((evaluator, blocks)) = catch_up.sighter(head.log) {
-                self.go_over(evaluator, head.log, blocks.into_iter().map(|seq| seq..seq + 1), now);
+            if let Some((evaluator, blocks)) = catch_up.sighter(log) {
+                self.backlogs.push_back(Backlog { evaluator, log, blocks: blocks.into_iter().collect() });
             }
         }
     }
 
-    fn go_over(
-        &mut self,
-        evaluator: LogEvaluator,
-        log: LogId,
-        blocks: impl IntoIterator<Item = Range<u64>>,
-        now: Timestamp,
-    ) {
-        self.evaluator = evaluator;
-        if let Err(error) = blocks.into_iter().try_for_each(|seqs| self.evaluate_blocks(log, seqs, now)) {
+    /// Evaluates the next blocks of the first backlog.
+    pub(super) fn work_off_backlog(&mut self, now: Timestamp) {
+        let Some(Backlog { evaluator, log, mut blocks }) = self.backlogs.pop_front() else { return };
+        let of_new_events = std::mem::replace(&mut self.evaluator, evaluator);
+        let step: Vec<u64> = blocks.drain(..blocks.len().min(BACKLOG_STEP_BLOCKS)).collect();
+        let mut runs = step.chunk_by(|seq, next| seq + 1 == *next);
+        if let Err(error) = runs.try_for_each(|run| self.evaluate_blocks(log, run[0]..run[0] + run.len() as u64, now)) {
             tracing::error!(%error, "new rules are not evaluated on earlier events");
         }
-        self.evaluator.finish(now, &mut self.outbox);
+        let mut evaluator = std::mem::replace(&mut self.evaluator, of_new_events);
+        if blocks.is_empty() {
+            evaluator.finish(now, &mut self.outbox);
+        } else {
+            evaluator.flush_if_due(now, &mut self.outbox);
+            self.backlogs.push_front(Backlog { evaluator, log, blocks });
+        }
     }
 
     /// Events ingested just before the previous process ended may not have been evaluated.

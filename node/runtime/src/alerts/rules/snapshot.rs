@@ -7,7 +7,7 @@ use vigil_detect::{Heading, Refused, Rule};
 use vigil_metrics::rules::Group;
 use vigil_model::tree::Place;
 use vigil_model::{Hash, Timestamp};
-use vigil_watch::{Activation, RuleBook};
+use vigil_watch::RuleBook;
 
 use super::newer_durations::has_newer_duration;
 use super::reading::{ReadRules, read_stored_rules};
@@ -104,7 +104,7 @@ impl RulesSnapshot {
         let set = set(&entries);
         let (active, problems) = match (set, generation(&entries)) == self.active.version() {
             true => (self.active.clone(), self.problems.clone()),
-            false => read(&entries, set),
+            false => read(&entries, set, &self.active.book),
         };
         RulesSnapshot { documents, entries, active, problems }
     }
@@ -126,13 +126,17 @@ fn generation(entries: &BTreeMap<String, Arc<Entry>>) -> u64 {
 }
 
 /// Parses all texts together, because a correlation refers to rules in other texts.
-fn read(entries: &BTreeMap<String, Arc<Entry>>, set: Hash) -> (ActiveRules, Arc<BTreeMap<String, Vec<Refused>>>) {
+fn read(
+    entries: &BTreeMap<String, Arc<Entry>>,
+    set: Hash,
+    previous: &RuleBook,
+) -> (ActiveRules, Arc<BTreeMap<String, Vec<Refused>>>) {
     let texts: BTreeMap<&str, &str> =
         entries.iter().filter_map(|(name, entry)| Some((name.as_str(), entry.active_text()?))).collect();
     let ReadRules { rules, groups, mut refused, load, texts_by_rule, .. } = read_stored_rules(&texts);
     if texts.values().any(|text| is_set_aside(text)) {
         // One has just panicked, and may have left a part of its rules behind.
-        return read(entries, set);
+        return read(entries, set, previous);
     }
     let with_newer_duration = entries
         .iter()
@@ -158,13 +162,15 @@ fn read(entries: &BTreeMap<String, Arc<Entry>>, set: Hash) -> (ActiveRules, Arc<
     let activation_of = |rule: &Rule| {
         let latest = texts_by_rule.get(&rule.id).map(|name| &entries[name].latest);
         let at = latest.and_then(|latest| latest.activated).unwrap_or_default();
-        Activation { at, ..latest.and_then(|latest| latest.activation).unwrap_or_default() }
+        let mut activation = latest.and_then(|latest| latest.activation).unwrap_or_default();
+        activation.at = at;
+        activation
     };
     // A document is named after its rule, unless it has several.
     let in_faulty_texts = texts_by_rule.iter().filter(|(_, name)| problems.contains_key(*name)).map(|(rule, _)| rule);
     let is_missing = |id: &&String| rules.iter().all(|rule| rule.id != **id);
     let unreadable = problems.keys().chain(in_faulty_texts).filter(is_missing).cloned().collect();
-    let book = RuleBook::new(rules.into(), set, generation(entries), unreadable, activation_of);
+    let book = RuleBook::new(rules.into(), set, generation(entries), unreadable, activation_of).following(previous);
     let active = ActiveRules {
         rules: book.rules.clone(),
         groups: groups.into(),
