@@ -196,10 +196,12 @@ fn check_is_allowed(incident: &Incident, model: &Model, now: Seconds) -> CheckRe
         // Its last evidence may be what only the previous version has counted.
         let allows =
             |group| [woke, woke.max(*logic_since)].into_iter().any(|at| model.allows(&rule, group, opened, at, now));
-        let first_look = since + 2 * rule.logic.window + rule.logic.grace + 2 * MINUTE;
-        let may_be_nameless = |host: &&str| {
-            (opened <= first_look && model.has_lost_name(host)) || model.was_left_out_while_logs_expired(host)
-        };
+        let time_to_judge = 2 * rule.logic.window + rule.logic.grace + 2 * MINUTE;
+        let first_look = since + time_to_judge;
+        // An edit that makes the rule remember for longer brings back hosts that it had forgotten.
+        let follows_edit = opened <= model.last_choice(rule.kind).max(*since) + time_to_judge;
+        let may_be_nameless =
+            |host: &&str| (follows_edit && model.has_lost_name(host)) || model.was_left_out_while_logs_expired(host);
         match host_of(incident) {
             // A member that has missed a deactivation keeps the incident until the rule can judge again.
             _ if rule.kind == Kind::Absence && opened <= *since && now <= first_look + model.beat => true,
