@@ -1,14 +1,11 @@
 //! Decides whether an incident has ended, and why.
 
-use std::collections::BTreeMap;
-
-use vigil_model::{IncidentId, Timestamp};
+use vigil_model::Timestamp;
 
 use super::draft::Draft;
 use super::inputs::{Detection, Retest};
-use super::offer::Offer;
 use super::review::{Context, Review};
-use super::{Desk, Pattern};
+use super::{Desk, Offers, Pattern};
 use crate::incidents::{End, EndReason, Ending, RuleVersion};
 use crate::limits::RECENT_DAYS;
 
@@ -114,7 +111,7 @@ impl Review<'_> {
     }
 
     /// Returns the end that the source of an incident reports, and when to tell it.
-    pub(super) fn recovery(&self, draft: &Draft, offers: &BTreeMap<IncidentId, Offer>) -> Option<(End, Timestamp)> {
+    pub(super) fn recovery(&self, draft: &Draft, offers: &Offers) -> Option<(End, Timestamp)> {
         let settings = self.context.settings;
         let latest = &offers[draft.offers.last()?];
         let end = latest.proposal.case.ending.end()?;

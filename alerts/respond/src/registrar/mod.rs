@@ -94,10 +94,13 @@ impl Facts {
     }
 }
 
+/// They are boxed, because most lines have one, and the smallest node of a map has room for eleven.
+type Offers = BTreeMap<IncidentId, Box<Offer>>;
+
 /// The work on one line.
 #[derive(Debug, Default)]
 struct Desk {
-    offers: BTreeMap<IncidentId, Offer>,
+    offers: Offers,
     /// The incidents that may need an entry without a new proposal.
     watched: BTreeSet<IncidentId>,
     /// Since when detection here has not confirmed an incident.
@@ -132,14 +135,14 @@ impl Registrar {
             return;
         }
         let before = desk.offers.len();
-        let previous = desk.offers.remove(&proposal.case.episode.id);
+        let previous = desk.offers.remove(&proposal.case.episode.id).map(|offer| *offer);
         // Late evidence gives an episode a new id, and its former one as an alias.
         if proposal.source != Source::Report {
             desk.offers.retain(|id, _| !proposal.case.has_name(*id));
         }
         let offer = Offer::new(proposal, previous, &self.facts, settings, now);
         desk.is_importing |= offer.is_imported;
-        desk.offers.insert(offer.episode().id, offer);
+        desk.offers.insert(offer.episode().id, Box::new(offer));
         self.offers = self.offers + desk.offers.len() - before;
         self.schedule(line, now);
     }
@@ -239,7 +242,7 @@ impl Registrar {
         let unknown = std::mem::take(&mut self.unknown_names);
         if self.unknown_since.take().is_some() {
             let is_meant =
-                |desk: &Desk| desk.offers.values().flat_map(Offer::names).any(|name| unknown.contains(&name));
+                |desk: &Desk| desk.offers.values().flat_map(|offer| offer.names()).any(|name| unknown.contains(&name));
             let meant: Vec<Line> =
                 self.desks.iter().filter(|(_, desk)| is_meant(desk)).map(|(line, _)| *line).collect();
             meant.into_iter().for_each(|line| self.schedule(line, now));

@@ -9,7 +9,7 @@ use vigil_turns::Roster;
 use super::draft::{Draft, SharedPart};
 use super::inputs::{Detection, Events, Retest};
 use super::offer::Offer;
-use super::{Desk, Facts, Pattern};
+use super::{Desk, Facts, Offers, Pattern};
 use crate::incidents::{Case, EndReason, Excerpt, Filing, Incidents, LastEpisode, Line, RuleVersion};
 use crate::limits::{ALERT_LABELS_WAIT_MS_MAX, RULE_LABELS_WAIT_MS_MAX, recent_since};
 use crate::settings::Settings;
@@ -264,7 +264,7 @@ impl<'r> Review<'r> {
     }
 
     /// Returns the ongoing incident that a new episode of its rule continues.
-    fn ongoing_for(&self, offer: &Offer, offers: &BTreeMap<IncidentId, Offer>) -> Option<usize> {
+    fn ongoing_for(&self, offer: &Offer, offers: &Offers) -> Option<usize> {
         // Release 0.2 has listed each episode by itself.
         let detection = offer.proposal.detection().filter(|_| !offer.is_imported)?;
         let from = offer.episode().from;

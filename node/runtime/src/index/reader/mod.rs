@@ -11,6 +11,7 @@ mod fetch;
 mod reading;
 mod signed_call;
 
+use std::cell::RefCell;
 use std::sync::Arc;
 
 use vigil_backend::{Absence, Obstacle, TailBatch, requester};
@@ -102,7 +103,8 @@ impl LogReader {
     /// [`LogReader::events`] can tell.
     pub(crate) fn at_hand(&self) -> impl Fn(&EventId) -> Option<Lookup> + use<> {
         let source = self.source();
-        move |id| source.find(id).ok().flatten().map(unerased)
+        let asked = RefCell::default();
+        move |id| source.find_again(id, &mut asked.borrow_mut()).ok().flatten().map(unerased)
     }
 
     /// Looks up events. Sorted ids are faster, because neighbours are read together.

@@ -1,5 +1,6 @@
 //! Provides bodies to queries, from the in-memory buffer if possible and otherwise from the store.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use vigil_backend::TailBatch;
@@ -89,6 +90,17 @@ impl FoundEvent {
     }
 }
 
+/// Decoding a whole body costs about as much as looking up this many of its events.
+const DECODED_AFTER_LOOKUPS: usize = 16;
+const DECODED_BODIES_MAX: usize = 32;
+
+/// The bodies in which one caller has looked for events.
+#[derive(Default)]
+pub(crate) struct AskedBodies {
+    lookups: BTreeMap<BodyRef, usize>,
+    decoded: BTreeMap<BodyRef, Arc<Records>>,
+}
+
 impl Source {
     /// Returns a body that is not in the store: it was fetched from cold storage, or dropped.
     fn elsewhere(&self, at: BodyRef) -> Result<Option<Arc<Records>>, SourceError> {
@@ -109,6 +121,20 @@ impl Source {
             None => None,
         };
         Ok(records.and_then(|records| FoundEvent::in_records(&records, id.offset)))
+    }
+
+    /// Like [`Source::find`], for one of many lookups. A body that is asked for often is decoded as a whole.
+    pub(crate) fn find_again(&self, id: &EventId, asked: &mut AskedBodies) -> Result<Option<FoundEvent>, SourceError> {
+        let Some(at) = self.body_of(id) else { return Ok(None) };
+        let lookups = asked.lookups.entry(at).or_default();
+        *lookups += 1;
+        if *lookups == DECODED_AFTER_LOOKUPS && asked.decoded.len() < DECODED_BODIES_MAX {
+            asked.decoded.extend(self.records(at)?.map(|records| (at, records)));
+        }
+        match asked.decoded.get(&at) {
+            Some(records) => Ok(FoundEvent::in_records(records, id.offset)),
+            None => self.find(id),
+        }
     }
 
     /// Returns events by their ids. Several are taken from decoded bodies, whose packs the store caches.
