@@ -167,8 +167,11 @@ impl<'r> Review<'r> {
     /// Late events may join the episodes of several incidents. Those stay apart, because people have seen them so.
     /// Returns what belongs to the earlier ones, if there are any.
     fn part_of_predecessors(&self, latest: usize, related: &[usize]) -> Option<SharedPart> {
-        let Case { episode, .. } = Some(&self.drafts[latest].case).filter(|it| it.is_of_log_rule() && !it.late)?;
-        let is_predecessor = |draft: &&Draft| draft.case.episode.to < episode.from && !self.is_ongoing(draft);
+        let Case { episode, late, .. } = Some(&self.drafts[latest].case).filter(|it| it.is_of_log_rule())?;
+        // Two historical incidents may become one, since nobody was told of either.
+        let is_predecessor = |draft: &&Draft| {
+            draft.case.episode.to < episode.from && !self.is_ongoing(draft) && !(*late && draft.case.late)
+        };
         let predecessors = related.iter().map(|place| &self.drafts[*place]).filter(is_predecessor);
         let until = predecessors.clone().map(|draft| draft.case.episode.to).max()?;
         let events = predecessors.map(|draft| draft.case.episode.count).fold(0, u64::saturating_add);
