@@ -21,7 +21,7 @@ pub fn replay(script: &[u8], places: &[Opener<'_>]) {
     let mut model = Model::default();
     let mut authors: Vec<_> = (1..=3).map(|node| Author::new(node, node)).collect();
     let mut stores: Vec<_> = places.iter().map(|open| open()).collect();
-    for step in script.chunks_exact(2) {
+    for step in script.as_chunks::<2>().0 {
         match step[0] % 8 {
             0 => stores = reopened(stores, places, &model),
             1 => expire(&stores, &mut model, Timestamp(i64::from(step[1]))),
@@ -96,13 +96,13 @@ fn commit(stores: &[Box<dyn LogStore>], model: &mut Model, authors: &mut [Author
 pub fn commits(script: &[u8], store: &dyn LogStore) -> Vec<(Commit, bool)> {
     let mut model = Model::default();
     let mut authors: Vec<_> = (1..=3).map(|node| Author::new(node, node)).collect();
-    let commit = |step: &[u8]| {
+    let commit = |step: &[u8; 2]| {
         let step = next_step(&mut model, &mut authors, step);
         let commit = packed(store, &model, &step);
         model.learn(step.arrived, step.receipts);
         (commit, step.sync)
     };
-    script.chunks_exact(2).map(commit).collect()
+    script.as_chunks::<2>().0.iter().map(commit).collect()
 }
 
 /// Generates blocks, backfills or both, depending on the step's bytes. The model gets the blocks but does not yet

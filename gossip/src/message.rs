@@ -163,7 +163,7 @@ pub enum WireError {
 impl Message {
     /// Returns the wire encoding.
     pub fn encode(&self) -> Vec<u8> {
-        let bytes = postcard::to_stdvec(self).expect("a message is plain data");
+        let bytes = postcard::to_vec(self).expect("a message is plain data");
         assert!(bytes.len() <= GOSSIP_MESSAGE_BYTES_MAX, "no message of ours is refused by a peer");
         bytes
     }
@@ -174,8 +174,7 @@ impl Message {
         if bytes.len() > GOSSIP_MESSAGE_BYTES_MAX {
             return Err(WireError::Oversized(bytes.len()));
         }
-        let malformed = |error: postcard::Error| WireError::Malformed(error.to_string());
-        let (message, rest) = postcard::take_from_bytes(bytes).map_err(malformed)?;
+        let (message, rest) = postcard::take_from_bytes(bytes).map_err(|it| WireError::Malformed(it.to_string()))?;
         match &message {
             Message::Hello(hello) => hello.check()?,
             Message::Keeps { seqs, .. } if seqs.len() > KEEPS_RANGES_MAX => {

@@ -114,7 +114,7 @@ pub struct Reply {
 }
 
 fn encode(message: &impl Serialize) -> Vec<u8> {
-    postcard::to_stdvec(message).expect("a vector takes everything")
+    postcard::to_vec(message).expect("a vector takes everything")
 }
 
 fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<(T, &'a [u8]), WireError> {

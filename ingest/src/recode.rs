@@ -26,9 +26,9 @@ pub(crate) fn suspected_encoding(head: &[u8]) -> Option<&'static Encoding> {
     if !is_invalid || head.contains(&0) || is_utf16(head).is_some() {
         return None;
     }
-    let mut detector = chardetng::EncodingDetector::new();
+    let mut detector = chardetng::EncodingDetector::new(chardetng::Iso2022JpDetection::Deny);
     detector.feed(head, false);
-    Some(detector.guess(None, false))
+    Some(detector.guess(None, chardetng::Utf8Detection::Deny))
 }
 
 /// The byte order of UTF-16.
@@ -146,11 +146,8 @@ fn is_text(byte: u8) -> bool {
 
 /// Decodes all complete characters, without byte order marks. Returns the text and the bytes consumed.
 fn utf8(bytes: &[u8], big_endian: bool) -> (String, usize) {
-    let unit = |pair: &[u8]| {
-        let pair = [pair[0], pair[1]];
-        if big_endian { u16::from_be_bytes(pair) } else { u16::from_le_bytes(pair) }
-    };
-    let mut units: Vec<u16> = bytes.chunks_exact(2).map(unit).collect();
+    let unit = |pair: &[u8; 2]| if big_endian { u16::from_be_bytes(*pair) } else { u16::from_le_bytes(*pair) };
+    let mut units: Vec<u16> = bytes.as_chunks::<2>().0.iter().map(unit).collect();
     if units.last().is_some_and(|last| (0xd800..0xdc00).contains(last)) {
         units.pop();
     }

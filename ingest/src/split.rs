@@ -51,7 +51,7 @@ impl Lines {
 pub fn without_leading_nuls(bytes: &[u8]) -> &[u8] {
     const BLOCK: [u8; 1024] = [0; 1024];
     // Comparing blocks is much faster than comparing single bytes.
-    let blocks = bytes.chunks_exact(BLOCK.len()).take_while(|block| **block == BLOCK).count();
+    let blocks = bytes.as_chunks().0.iter().take_while(|block| **block == BLOCK).count();
     let rest = &bytes[blocks * BLOCK.len()..];
     &rest[rest.iter().position(|byte| *byte != 0).unwrap_or(rest.len())..]
 }

@@ -46,7 +46,7 @@ impl Trace {
         let mut line = if self.last.len() == KEPT { self.last.pop_front() } else { None }.unwrap_or_default();
         line.clear();
         line.write_fmt(text).expect("text is written to memory");
-        for byte in line.bytes().chain([b'\n']) {
+        for byte in line.bytes().chain(*b"\n") {
             self.hash = (self.hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
         }
         if self.tracing == Tracing::Printed {

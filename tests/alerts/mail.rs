@@ -61,7 +61,9 @@ fn mail_is_submitted_with_an_access_token_and_each_refusal_is_explained() {
     let ca = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(&ca, made.cert.pem()).expect("writable");
     let key = PrivateKeyDer::Pkcs8(made.signing_key.serialize_der().into());
-    let tls = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![made.cert.der().clone()], key);
+    let builder = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()));
+    let builder = builder.with_safe_default_protocol_versions().expect("the provider has them");
+    let tls = builder.with_no_client_auth().with_single_cert(vec![made.cert.der().clone()], key);
     let tls = Arc::new(tls.expect("the key fits"));
     let server = serve(move |stream| {
         let connection = ServerConnection::new(tls.clone()).map_err(io::Error::other)?;

@@ -171,7 +171,12 @@ fn envelope(action: &str, header: &str, body: &str) -> Vec<u8> {
 fn sldc(bytes: &[u8]) -> Vec<u8> {
     let literals: String = bytes.iter().map(|byte| format!("{byte:09b}")).collect();
     let bits = format!("1111111110101{literals}11111111101000000000");
-    bits.as_bytes().chunks_exact(8).map(|bits| bits.iter().fold(0, |byte, bit| (byte << 1) | (bit & 1))).collect()
+    bits.as_bytes()
+        .as_chunks::<8>()
+        .0
+        .iter()
+        .map(|bits| bits.iter().fold(0, |byte, bit| (byte << 1) | (bit & 1)))
+        .collect()
 }
 
 fn bookmark(record: u64) -> String {

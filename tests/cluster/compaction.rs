@@ -47,7 +47,6 @@ fn live(cluster: &Cluster, clock: &TestClock, days: u32) {
 
 /// Lives through the rest of a year, and checks that no member ends up much larger than it is now. Without compaction,
 /// each figure triples.
-#[expect(clippy::print_stderr, reason = "the manual gives these figures")]
 fn stays_flat(cluster: &Cluster, clock: &TestClock) {
     let before: Vec<_> = cluster.running().map(size).collect();
     live(cluster, clock, 245);

@@ -28,7 +28,6 @@ fn clients() -> &'static str {
     })
 }
 
-#[expect(clippy::print_stderr, reason = "a skipped page must say so")]
 pub(crate) fn run(page: &Page) -> Vec<String> {
     let mut sandbox = Sandbox::new();
     for (kind, end) in [(Kind::Shell, "sh"), (Kind::Yaml, "yaml"), (Kind::Python, "py"), (Kind::Text, "txt")] {

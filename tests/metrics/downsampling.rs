@@ -254,7 +254,6 @@ fn live(cluster: &Cluster, clock: &TestClock, service: &mut Service, start: i64,
 }
 
 /// Waits for the upkeep that is due on a day, restarts the node, and returns the size of its data.
-#[expect(clippy::print_stderr, reason = "the manual gives these figures")]
 fn size_after_upkeep(site: &mut Site, clock: &TestClock, day: i64) -> u64 {
     let expected = 4 * (45 * 1_440 + (day.min(AGE_DAYS + STEP_DAYS) - 45) * 300);
     hurry_by_hours(site, clock, "old samples are downsampled or gone", |site| indexed_samples(site) < expected);

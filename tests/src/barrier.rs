@@ -192,7 +192,7 @@ impl Connection {
         Ok(Some(Connection { stream, identity }))
     }
 
-    #[expect(clippy::print_stderr, reason = "it explains a slow or failed test")]
+    #[allow(clippy::print_stderr, reason = "it explains a slow or failed test")]
     fn read_until_passed(&mut self) -> io::Result<()> {
         let node = &self.identity.node;
         let mut last_said = String::new();

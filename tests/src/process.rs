@@ -285,7 +285,7 @@ fn until_none_left(what: &str, count_left: impl Fn() -> u64) {
 }
 
 impl Drop for NodeProcess {
-    #[expect(clippy::print_stderr, reason = "it belongs to the test's failure")]
+    #[allow(clippy::print_stderr, reason = "it belongs to the test's failure")]
     fn drop(&mut self) {
         if std::thread::panicking() {
             let printed = std::io::read_to_string(&self.open_log).unwrap_or_default();

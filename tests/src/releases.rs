@@ -40,7 +40,7 @@ fn folder() -> Option<PathBuf> {
 }
 
 /// Whether the programs of the releases are there. If not, it prints that the test is skipped.
-#[expect(clippy::print_stderr, reason = "a skipped test must say so")]
+#[allow(clippy::print_stderr, reason = "a skipped test must say so")]
 pub fn releases_are_available() -> bool {
     let are_available = folder().is_some();
     if !are_available {
@@ -50,7 +50,7 @@ pub fn releases_are_available() -> bool {
 }
 
 /// Returns the packed store of a release. If no release has one here, it prints that the test is skipped.
-#[expect(clippy::print_stderr, reason = "a skipped test must say so")]
+#[allow(clippy::print_stderr, reason = "a skipped test must say so")]
 pub fn released_store(commit: &str) -> Option<PathBuf> {
     let Some(folder) = folder().filter(|folder| has_stores(folder)) else {
         eprintln!("skipped: {FOLDER} names no folder with the stores of earlier releases");

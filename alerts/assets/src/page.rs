@@ -33,7 +33,7 @@ pub enum PageError {
     #[error("a newer release has written it")]
     Version,
     #[error("it is malformed: {0}")]
-    Malformed(postcard::Error),
+    Malformed(postcard::DeserializerError<postcard::UnexpectedEnd, std::convert::Infallible>),
 }
 
 impl Page {
@@ -55,7 +55,7 @@ impl Page {
 /// Encodes items as pages. These are small, unless that would make more than one change may write.
 pub(crate) fn encode<'e>(items: impl Iterator<Item = Item<&'e Entry>>) -> Vec<Vec<u8>> {
     let encoded: Vec<Vec<u8>> =
-        items.map(|item| postcard::to_stdvec(&item).expect("texts and numbers can be encoded")).collect();
+        items.map(|item| postcard::to_vec(&item).expect("texts and numbers can be encoded")).collect();
     let bytes: usize = encoded.iter().map(Vec::len).sum();
     let full = (bytes / CHANGE_PAGES_MAX + 1).clamp(PAGE_BYTES_USUAL, PAGE_BYTES_LARGE);
     let mut pages: Vec<Vec<u8>> = Vec::new();

@@ -34,7 +34,7 @@ pub(crate) struct Calendar(Vec<(Date, Period)>);
 impl Calendar {
     pub(crate) fn new(zone: &Zone, now: Timestamp) -> Calendar {
         let start_of = |date: Date| {
-            let start = date.to_zoned(zone.rules().clone());
+            let start = date.to_zoned_datetime(zone.rules().clone());
             start.map_or(now, |start| Timestamp::from_millis(start.timestamp().as_millisecond()))
         };
         let mut days = Vec::new();

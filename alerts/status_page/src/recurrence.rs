@@ -20,8 +20,9 @@ impl Recurrence {
     pub(crate) fn windows_after(&self, first: Period, time: Timestamp) -> impl Iterator<Item = Period> + use<> {
         let days = i64::from(self.days.max(1));
         let zone = Zone::named(&self.zone).unwrap_or_else(|_| Zone::utc());
-        let start =
-            jiff::Timestamp::from_millisecond(first.from.millis()).ok().map(|it| it.to_zoned(zone.rules().clone()));
+        let start = jiff::Timestamp::from_millisecond(first.from.millis())
+            .ok()
+            .map(|it| it.to_zoned_datetime(zone.rules().clone()));
         let passed = (time.0.saturating_sub(first.to.0) / (days * Timestamp::DAY)).max(0);
         let window = move |number: i64| {
             let from = start.as_ref()?.checked_add(Span::new().try_days(number * days).ok()?).ok()?;

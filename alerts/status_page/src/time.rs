@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use vigil_model::Timestamp;
@@ -40,9 +40,9 @@ impl JsonSchema for Moment {
     }
 }
 
-pub(crate) fn zoned(time: Timestamp, zone: &Zone) -> Zoned {
+pub(crate) fn zoned(time: Timestamp, zone: &Zone) -> ZonedDateTime {
     let instant = jiff::Timestamp::from_nanosecond(i128::from(time.0)).expect("every time has a year");
-    instant.to_zoned(zone.rules().clone())
+    instant.to_zoned_datetime(zone.rules().clone())
 }
 
 /// Formats a time as `31 Jan 2026, 13:00 CET`.

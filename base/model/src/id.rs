@@ -66,40 +66,49 @@ macro_rules! bytes_id {
 
 bytes_id!(
     /// A node: its Ed25519 public key.
-    NodeId, 32
+    NodeId,
+    32
 );
 bytes_id!(
     /// The id of a cluster.
-    ClusterId, 32
+    ClusterId,
+    32
 );
 bytes_id!(
     /// One run of a node's process. Readers must not rely on the structure of its bytes.
-    Epoch, 16
+    Epoch,
+    16
 );
 bytes_id!(
     /// A request to erase events: 16 random bytes. One request may take several control records.
-    RequestId, 16
+    RequestId,
+    16
 );
 bytes_id!(
     /// A legal hold: 16 random bytes.
-    HoldId, 16
+    HoldId,
+    16
 );
 bytes_id!(
     /// An incident: a hash of what it is about, the same on every node.
-    IncidentId, 16
+    IncidentId,
+    16
 );
 bytes_id!(
     /// A silence: its creation time, followed by a hash of its content.
-    SilenceId, 16
+    SilenceId,
+    16
 );
 bytes_id!(
     /// A notification: a hash of its content and receiver, the same on every node.
-    NoticeId, 16
+    NoticeId,
+    16
 );
 bytes_id!(
     /// A topic, which groups the incidents that one receiver is notified of together: a hash of receiver, route and
     /// common labels.
-    TopicId, 16
+    TopicId,
+    16
 );
 
 /// The append-only chain of one node in one epoch.

@@ -165,7 +165,7 @@ impl Zone {
 
     /// Writes an instant for people, such as `Mon 2026-06-01 09:00 CEST`.
     pub fn show(&self, instant: Timestamp) -> String {
-        to_jiff(instant).to_zoned(self.rules.clone()).strftime("%a %Y-%m-%d %H:%M %Z").to_string()
+        to_jiff(instant).to_zoned_datetime(self.rules.clone()).strftime("%a %Y-%m-%d %H:%M %Z").to_string()
     }
 
     /// Returns the zone with this name, or else this one.

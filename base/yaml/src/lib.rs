@@ -279,6 +279,14 @@ mod tests {
         assert_eq!(read_all("a: 1\n---\nb: [\n").1.len(), 1);
     }
 
+    /// The specification forbids these, but released versions have accepted and stored them.
+    #[test]
+    fn lenient_yaml_stays_readable() {
+        for text in ["colour: '\u{1b}[31m'\n", "limits: [>5, |x]\n", "lines:\n- \"one\ntwo\"\n"] {
+            assert_eq!(read(text).1, [], "{text:?}");
+        }
+    }
+
     #[test]
     fn depth_is_bounded() {
         let (_, faults) = read(&("[".repeat(40) + &"]".repeat(40)));

@@ -32,7 +32,7 @@ impl Codec for Runs {
 
     fn decompress(&self, stored: &[u8], _: usize, plain: &mut Vec<u8>) -> Result<(), Cause> {
         plain.clear();
-        stored.chunks_exact(2).for_each(|run| plain.extend(vec![run[1]; usize::from(run[0])]));
+        stored.as_chunks::<2>().0.iter().for_each(|run| plain.extend(vec![run[1]; usize::from(run[0])]));
         Ok(())
     }
 }

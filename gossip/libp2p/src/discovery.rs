@@ -1,5 +1,7 @@
 //! The optional protocols behind [`crate::Discovery`].
 
+#![expect(unreachable_code, reason = "`NetworkBehaviour` passes on the events of behaviours that have none")]
+
 use std::time::Duration;
 
 use libp2p::swarm::NetworkBehaviour;

@@ -89,7 +89,9 @@ impl Hello {
 
 impl TransportMessage {
     pub(crate) fn frame(&self) -> Vec<u8> {
-        postcard::to_extend(self, vec![TRANSPORT_TAG]).expect("a message is plain data")
+        let mut frame = vec![TRANSPORT_TAG];
+        postcard::to_extend(self, &mut frame).expect("a message is plain data");
+        frame
     }
 
     /// Parses the output of [`TransportMessage::frame`], without the tag. Trailing bytes belong to a newer version and are ignored.

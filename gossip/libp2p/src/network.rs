@@ -1,5 +1,7 @@
 //! Builds the swarm: the protocols that run on connections, and their settings.
 
+#![expect(unreachable_code, reason = "`NetworkBehaviour` passes on the events of behaviours that have none")]
+
 use std::time::Duration;
 
 use libp2p::swarm::NetworkBehaviour;

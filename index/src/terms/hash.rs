@@ -21,7 +21,7 @@ pub(crate) fn term_hash(seed: u64, bytes: &[u8]) -> u64 {
 
 /// Hashes all complete eight-byte groups. The caller adds the last eight bytes.
 fn long(seed: u64, bytes: &[u8]) -> u64 {
-    bytes.chunks_exact(8).fold(seed, |state, group| mix(state ^ eight(group, 0) ^ A, B))
+    bytes.as_chunks::<8>().0.iter().fold(seed, |state, group| mix(state ^ u64::from_le_bytes(*group) ^ A, B))
 }
 
 #[inline]

@@ -25,7 +25,7 @@ pub const STEP_PATIENCE: Duration = Duration::from_secs(60);
 /// Threads that may wait for hanging file systems, for the metrics and for hashes each.
 pub const HANGING_CALLS_MAX: usize = 32;
 /// The receive buffer that the sensor asks the kernel for. `net.core.rmem_max` may grant less.
-pub const KERNEL_BUFFER_BYTES: i32 = 8 * 1024 * 1024;
+pub const KERNEL_BUFFER_BYTES: usize = 8 * 1024 * 1024;
 /// Notices of the kernel that wait for their hash. Each may hold a file open.
 pub const NOTICES_MAX: usize = 8192;
 /// What the sensor keeps for a node that is away or busy.

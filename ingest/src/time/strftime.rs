@@ -31,7 +31,7 @@ pub(crate) fn read(form: &str, text: &str, now: Timestamp, zone: &SourceZone) ->
 
 /// Validates a strftime format.
 pub fn check(form: &str) -> Result<(), jiff::Error> {
-    let sample = jiff::Timestamp::UNIX_EPOCH.to_zoned(TimeZone::UTC);
+    let sample = jiff::Timestamp::UNIX_EPOCH.to_zoned_datetime(TimeZone::UTC);
     let written = jiff::fmt::strtime::format(form, &sample)?;
     BrokenDownTime::parse(form, &written)?;
     Ok(())

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::path::PathBuf;
 
-use quick_xml::Reader;
 use quick_xml::events::Event;
+use quick_xml::{Reader, XmlVersion};
 use vigil_wef::{Bookmark, Item, Message, Offer, Origin, Request, Settings, Start, Subscription, decode};
 
 type Outcome<T> = Result<T, Box<dyn Error>>;
@@ -99,23 +99,24 @@ fn outline(xml: &str) -> Outcome<BTreeSet<String>> {
     let mut outline = BTreeSet::new();
     loop {
         match reader.read_event()? {
-            Event::Start(element) if LEFT_OUT.iter().any(|name| name.as_bytes() == element.local_name().as_ref()) => {
+            Event::Start(element) if LEFT_OUT.contains(&element.local_name().as_ref()) => {
                 reader.read_to_end(element.name())?;
             }
             Event::Start(element) => {
-                path.push(String::from_utf8(element.name().as_ref().to_vec())?);
+                path.push(element.name().as_ref().to_owned());
                 outline.insert(path.join("/"));
                 for attribute in element.attributes() {
                     let attribute = attribute?;
-                    let name = std::str::from_utf8(attribute.key.as_ref())?;
+                    let name = attribute.key.as_ref();
                     let is_constant =
                         name.starts_with("xmlns") || ["Name", "Mode", "Dialect", "Policy"].contains(&name);
-                    let value = if is_constant { attribute.unescape_value()? } else { "".into() };
+                    let value =
+                        if is_constant { attribute.normalized_value(XmlVersion::Implicit1_0)? } else { "".into() };
                     outline.insert(format!("{} {name}={value}", path.join("/")));
                 }
             }
-            Event::Text(text) if text.starts_with(b"http://schemas.") => {
-                outline.insert(format!("{} {}", path.join("/"), text.decode()?));
+            Event::Text(text) if text.starts_with("http://schemas.") => {
+                outline.insert(format!("{} {}", path.join("/"), &*text));
             }
             Event::End(_) => drop(path.pop()),
             Event::Eof => return Ok(outline),

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
+use quick_xml::{Reader, XmlVersion};
 
 use crate::Item;
 
@@ -74,6 +74,8 @@ impl Bookmark {
 }
 
 fn position(element: &BytesStart<'_>) -> Option<(String, u64)> {
-    let attribute = |name: &str| Some(element.try_get_attribute(name).ok()??.unescape_value().ok()?.into_owned());
+    let attribute = |name: &str| {
+        Some(element.try_get_attribute(name).ok()??.normalized_value(XmlVersion::Implicit1_0).ok()?.into_owned())
+    };
     Some((attribute("Channel")?, attribute("RecordId")?.parse().ok()?))
 }

@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 
 use quick_xml::Reader;
-use quick_xml::events::{BytesStart, Event};
+use quick_xml::events::{BytesStart, BytesText, Event};
 
 use crate::limits::{BATCH_EVENTS_MAX, BOOKMARK_BYTES_MAX};
 use crate::{Bookmark, Item, SldcError, batch};
@@ -110,20 +110,20 @@ impl<'a> Header<'a> {
                 _ => continue,
             };
             let place = match element.local_name().as_ref() {
-                b"Action" => &mut header.action,
-                b"MessageID" => &mut header.id,
-                b"OperationID" => &mut header.operation,
-                b"Bookmark" => &mut header.bookmark,
-                b"Body" => return Ok(header),
+                "Action" => &mut header.action,
+                "MessageID" => &mut header.id,
+                "OperationID" => &mut header.operation,
+                "Bookmark" => &mut header.bookmark,
+                "Body" => return Ok(header),
                 _ => continue,
             };
-            *place = Some(reader.read_text(element.name())?);
+            *place = Some(reader.read_text(element.name())?.into_inner());
         }
     }
 }
 
 fn is_named(element: &BytesStart<'_>, name: &str) -> bool {
-    element.local_name().as_ref() == name.as_bytes()
+    element.local_name().as_ref() == name
 }
 
 /// Returns the text after the tag that was just read.
@@ -135,7 +135,7 @@ fn events<'a>(text: &'a str, reader: &mut Reader<&'a [u8]>) -> Result<Vec<Item<'
     loop {
         match reader.read_event()? {
             Event::Start(list) if is_named(&list, "Events") => {
-                return batch::split(unread(text, reader), &String::from_utf8_lossy(list.name().as_ref()));
+                return batch::split(unread(text, reader), list.name().as_ref());
             }
             Event::Empty(list) if is_named(&list, "Events") => return Ok(Vec::new()),
             Event::Eof => return Err(Malformed::Missing("Events")),
@@ -150,15 +150,15 @@ fn reason(reader: &mut Reader<&[u8]>) -> String {
     loop {
         match reader.read_event() {
             Ok(Event::Start(element)) if is_named(&element, "Status") => {
-                let status = reader.read_text(element.name()).unwrap_or_default();
+                let status = reader.read_text(element.name()).map(BytesText::into_inner).unwrap_or_default();
                 parts.extend(status.trim_ascii().rsplit('/').next().map(str::to_owned));
             }
             Ok(Event::Start(element)) if is_named(&element, "WSManFault") => {
                 let code = element.try_get_attribute("Code").ok().flatten();
-                parts.extend(code.map(|code| format!("error {}", String::from_utf8_lossy(&code.value))));
+                parts.extend(code.map(|code| format!("error {}", code.value)));
             }
             Ok(Event::Text(text)) if !parts.is_empty() && !text.trim_ascii().is_empty() => {
-                parts.push(String::from_utf8_lossy(text.trim_ascii()).into_owned());
+                parts.push(text.trim_ascii().to_owned());
             }
             Ok(Event::Eof) | Err(_) => return parts.join(", "),
             Ok(_) => {}

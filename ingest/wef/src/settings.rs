@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use quick_xml::Reader;
 use quick_xml::escape::escape;
 use quick_xml::events::Event;
+use quick_xml::{Reader, XmlVersion};
 use vigil_model::tree::{Entry, Fault, Options};
 
 use crate::guid::guid;
@@ -152,7 +152,7 @@ fn query_list(channels: &[&str], xpath: &str) -> String {
 /// One malformed query would keep a machine from reading any of its subscriptions.
 fn check_query(query: &str) -> Result<(), QueryError> {
     let mut reader = Reader::from_str(query);
-    if !matches!(reader.read_event()?, Event::Start(list) if list.name().as_ref() == b"QueryList") {
+    if !matches!(reader.read_event()?, Event::Start(list) if list.name().as_ref() == "QueryList") {
         return Err(QueryError::NoList);
     }
     let mut selects = false;
@@ -161,9 +161,9 @@ fn check_query(query: &str) -> Result<(), QueryError> {
         match reader.read_event()? {
             Event::Start(element) => {
                 for attribute in element.attributes() {
-                    attribute.map_err(quick_xml::Error::from)?.unescape_value()?;
+                    attribute.map_err(quick_xml::Error::from)?.normalized_value(XmlVersion::Implicit1_0)?;
                 }
-                selects |= element.name().as_ref() == b"Select";
+                selects |= element.name().as_ref() == "Select";
                 depth += 1;
             }
             Event::End(_) => depth -= 1,

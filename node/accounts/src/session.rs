@@ -148,7 +148,7 @@ impl Session {
 
     /// Returns the signed token, which is a secret.
     pub fn sign(&self, cluster: &ClusterId, key: &SigningKey) -> String {
-        let claims = postcard::to_stdvec(self).expect("ids and numbers can be written");
+        let claims = postcard::to_vec(self).expect("ids and numbers can be written");
         let signature = key.sign(&[DOMAIN, &cluster.0, &claims].concat()).to_bytes();
         format!("{SESSION_PREFIX}{}", encode(&[&signature[..], key.verifying_key().as_bytes(), &claims].concat()))
     }

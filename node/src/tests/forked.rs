@@ -401,7 +401,7 @@ fn after_removal(admission: &str, steps: &str) -> String {
 
 #[test]
 fn a_removed_key_voids_nothing_through_a_restricted_member() {
-    let [b, d] = [b'b', b'd'];
+    let [b, d] = *b"bd";
     let takes_proof = |admission, sender| {
         after_removal(admission, &format!("announce 1 d/0 by {sender}\nchecked 1")).contains("store 1")
     };

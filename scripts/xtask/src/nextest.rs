@@ -5,8 +5,8 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
+use quick_xml::{Reader, XmlVersion};
 use serde_json::Value;
 
 use crate::error::Error;
@@ -149,13 +149,13 @@ fn parse_report(xml: &str) -> Result<Vec<TestCase>, quick_xml::Error> {
             _ => continue,
         };
         match (element.name().as_ref(), cases.last_mut()) {
-            (b"testcase", _) => cases.push(TestCase {
+            ("testcase", _) => cases.push(TestCase {
                 id: TestId { binary: attribute(&element, "classname")?, name: attribute(&element, "name")? },
                 seconds: attribute(&element, "time")?.parse().unwrap_or_default(),
                 ..TestCase::default()
             }),
-            (b"failure" | b"error", Some(case)) => case.failed = true,
-            (b"system-out" | b"system-err", Some(case)) if has_content => {
+            ("failure" | "error", Some(case)) => case.failed = true,
+            ("system-out" | "system-err", Some(case)) if has_content => {
                 let escaped = reader.read_text(element.name())?;
                 let output = quick_xml::escape::unescape(&escaped)?;
                 let reasons = output.lines().filter_map(reason_for_skipping);
@@ -192,7 +192,7 @@ fn reason_for_skipping(line: &str) -> Option<&str> {
 
 fn attribute(element: &BytesStart<'_>, name: &str) -> Result<String, quick_xml::Error> {
     match element.try_get_attribute(name)? {
-        Some(attribute) => Ok(attribute.unescape_value()?.into_owned()),
+        Some(attribute) => Ok(attribute.normalized_value(XmlVersion::Implicit1_0)?.into_owned()),
         None => Ok(String::new()),
     }
 }

@@ -160,7 +160,7 @@ pub(crate) fn parse<T: DeserializeOwned>(text: &[u8]) -> Result<T, Error> {
 
 pub(crate) fn random_key() -> Result<String, Error> {
     let mut bytes = [0; 16];
-    getrandom::getrandom(&mut bytes).map_err(|error| Error::System(error.into()))?;
+    getrandom::fill(&mut bytes).map_err(|error| Error::System(error.into()))?;
     Ok(format!("{:032x}", u128::from_le_bytes(bytes)))
 }
 

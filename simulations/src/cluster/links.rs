@@ -261,7 +261,7 @@ impl Cluster<'_> {
         process.pulls.insert((link, number), pull);
         self.stats.pulls += 1;
         let mut bytes = vec![wire::TAG_MESSAGE];
-        bytes.extend(postcard::to_stdvec(request).expect("plain data"));
+        bytes.extend(postcard::to_vec(request).expect("plain data"));
         self.put(who, link, Stream::Range(side, number), Packet { bytes, counted: 0, last: true });
     }
 

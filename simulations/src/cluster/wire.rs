@@ -199,7 +199,7 @@ pub(crate) fn control_records(store: &impl LogStore) -> Result<Vec<LoadedBlock>,
 /// Encodes the frame that ends a response.
 pub(crate) fn end(next: u64, end: End) -> Vec<u8> {
     let mut bytes = vec![TAG_END];
-    bytes.extend(postcard::to_stdvec(&(next, end)).expect("plain data"));
+    bytes.extend(postcard::to_vec(&(next, end)).expect("plain data"));
     bytes
 }
 

@@ -7,7 +7,7 @@ use crate::Kind;
 use crate::asset::{folded, quoted};
 use crate::limits::TITLE_LINES_MAX;
 
-const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
+const SEPARATORS: [u8; 4] = *b",;\t|";
 
 // The names of each column, best first and as `folded` returns them.
 const NAME: [&str; 9] =

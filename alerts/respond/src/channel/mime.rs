@@ -45,7 +45,8 @@ impl Header {
     /// Creates a date header, in UTC.
     pub(super) fn date(name: &str, time: Timestamp) -> Header {
         let time = jiff::Timestamp::from_nanosecond(i128::from(time.0)).expect("every time has a year");
-        let date = rfc2822::to_string(&time.to_zoned(jiff::tz::TimeZone::UTC)).expect("years have four digits");
+        let date =
+            rfc2822::to_string(&time.to_zoned_datetime(jiff::tz::TimeZone::UTC)).expect("years have four digits");
         Header::new(name, date)
     }
 }

@@ -73,7 +73,7 @@ async fn login(State(app): State<Arc<App>>, request: Request) -> Result<Response
                 hint,
             );
             let offer = offer_totp(&app, &proved.account)?;
-            return Err(Refused { failure, next: Some(NextStep::SetUpTotp(offer)) });
+            return Err(Refused { failure, next: Some(Box::new(NextStep::SetUpTotp(offer))) });
         }
         let act = caller.act.clone().named("user.totp.add").signing_in(person, Method::Password);
         recovery_codes = act.end(&app, enable_totp(&app, &mut proved.account, &code).await).await?;

@@ -79,7 +79,7 @@ pub(super) struct Proved<'a> {
 /// A failure, with what the client needs for its next step.
 pub(super) struct Refused {
     pub(super) failure: Failure,
-    pub(super) next: Option<NextStep>,
+    pub(super) next: Option<Box<NextStep>>,
 }
 
 /// What a client has to add to its request.
@@ -124,7 +124,7 @@ impl From<SignInError> for Refused {
 impl IntoResponse for Refused {
     fn into_response(self) -> Response {
         let mut body = CredentialsRefused { error: self.failure.body(), second_factor: None, totp: None };
-        match self.next {
+        match self.next.map(|next| *next) {
             Some(NextStep::GiveSecondFactor(factors)) => body.second_factor = Some(factors),
             Some(NextStep::SetUpTotp(offer)) => body.totp = Some(offer),
             None => return self.failure.into_response(),
@@ -238,7 +238,7 @@ fn second_factor_needed(app: &App, account: &Account) -> Result<Refused, Failure
     let failure =
         refusal(FailureKind::Unauthenticated, "second_factor_needed", "this account has a second factor", hint);
     let factors = SecondFactors { totp: account.factors.totp.is_some(), passkey: options };
-    Ok(Refused { failure, next: Some(NextStep::GiveSecondFactor(factors)) })
+    Ok(Refused { failure, next: Some(Box::new(NextStep::GiveSecondFactor(factors))) })
 }
 
 /// Returns `None` unless the node's public URL has a host name, which browsers bind passkeys to.

@@ -81,7 +81,7 @@ impl Proxy {
 impl Direction {
     fn send(&self, from: &Arc<UdpSocket>, to: Option<SocketAddr>, bytes: &[u8]) {
         let next = |dice: u32| Some(dice.wrapping_mul(1_664_525).wrapping_add(1_013_904_223));
-        let dice = self.dice.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).expect("always some");
+        let dice = self.dice.try_update(Ordering::Relaxed, Ordering::Relaxed, next).expect("always some");
         let lost = ((u64::from(dice) * 1_000_000) >> 32) < u64::from(self.badness.lost_per_million);
         if !lost && !self.cut.load(Ordering::Relaxed) {
             let due = Instant::now() + self.badness.delay;

@@ -6,7 +6,6 @@
 use std::io;
 use std::sync::mpsc::SyncSender;
 
-use netlink_sys::protocols::NETLINK_CONNECTOR;
 use netlink_sys::{Socket, SocketAddr};
 use rustix::io::Errno;
 use vigil_host::Subject;
@@ -18,6 +17,8 @@ use crate::now;
 use crate::programs::Glimpse;
 use crate::watchers::Context;
 
+/// From `linux/netlink.h`.
+const NETLINK_CONNECTOR: i32 = 11;
 const DATAGRAM_BYTES: usize = 256;
 const HIGHEST_PRIORITY: i32 = -20;
 
@@ -37,7 +38,7 @@ pub(crate) struct Subscription {
 
 impl Subscription {
     pub(crate) fn open() -> io::Result<Subscription> {
-        let mut socket = Socket::new(NETLINK_CONNECTOR)?;
+        let socket = Socket::new(NETLINK_CONNECTOR)?;
         socket.set_rx_buf_sz(KERNEL_BUFFER_BYTES)?;
         socket.bind(&SocketAddr::new(0, connector::GROUP))?;
         socket.send_to(&connector::subscription(), &SocketAddr::new(0, 0), 0)?;
@@ -49,7 +50,7 @@ impl Subscription {
     /// The kernel ignores a subscriber in a container without a word. A working one is told of its own new thread.
     fn prove(&mut self) -> io::Result<()> {
         let _ = std::thread::Builder::new().spawn(|| ())?.join();
-        self.socket.set_non_blocking(true)?;
+        self.socket.set_nonblocking(true)?;
         loop {
             match self.receive() {
                 Ok(Some(Notice::NewThread { pid })) if pid == std::process::id() => break,
@@ -60,14 +61,14 @@ impl Subscription {
                 Err(error) => return Err(error),
             }
         }
-        self.socket.set_non_blocking(false)
+        self.socket.set_nonblocking(false)
     }
 
     fn receive(&mut self) -> io::Result<Option<Notice>> {
-        let mut datagram = Vec::with_capacity(DATAGRAM_BYTES);
+        let mut datagram = [0; DATAGRAM_BYTES];
         match self.socket.recv_from(&mut datagram, 0) {
             // Any other sender is a process.
-            Ok((_, sender)) if sender.port_number() == 0 => Ok(self.notices.parse(&datagram)),
+            Ok((length, sender)) if sender.port_number() == 0 => Ok(self.notices.parse(&datagram[..length])),
             Ok(_) => Ok(None),
             // After an overflow, the numbers of the next notices show how many are missing.
             Err(error) if matches!(Errno::from_io_error(&error), Some(Errno::NOBUFS | Errno::INTR)) => Ok(None),

@@ -45,11 +45,15 @@ pub(crate) fn watch(context: &Context) {
             }
         }
         match new_records(&context.host.path(SESSIONS), &mut positions.sessions) {
-            Ok(bytes) => context.send(bytes.chunks_exact(RECORD_BYTES).filter_map(|record| sessions.take(record))),
+            Ok(bytes) => {
+                context.send(bytes.as_chunks::<RECORD_BYTES>().0.iter().filter_map(|record| sessions.take(record)))
+            }
             Err(error) => gaps.push(gap("logins", SESSIONS, &error)),
         }
         match new_records(&context.host.path(FAILURES), &mut positions.failures) {
-            Ok(bytes) => context.send(bytes.chunks_exact(RECORD_BYTES).filter_map(logins::failure)),
+            Ok(bytes) => {
+                context.send(bytes.as_chunks::<RECORD_BYTES>().0.iter().filter_map(|record| logins::failure(record)))
+            }
             Err(error) => gaps.push(gap("failed logins", FAILURES, &error)),
         }
         context.set_gaps(Subject::Logins, gaps);
@@ -106,11 +110,11 @@ fn rotated(path: &Path, inode: u64) -> Option<File> {
 /// A file that was shortened or replaced may begin with records that have been reported.
 fn skip_known(file: &File, position: &mut Position) -> io::Result<()> {
     let known_until = position.modified.saturating_mul(1000);
-    let is_new = |record: &[u8]| logins::time_of(record).is_some_and(|time| time.millis() >= known_until);
+    let is_new = |record: &[u8; RECORD_BYTES]| logins::time_of(record).is_some_and(|time| time.millis() >= known_until);
     loop {
         let start = position.offset;
         let bytes = read_from(file, position)?;
-        let first_new = bytes.chunks_exact(RECORD_BYTES).position(is_new);
+        let first_new = bytes.as_chunks::<RECORD_BYTES>().0.iter().position(is_new);
         if first_new.is_some() || bytes.is_empty() {
             position.offset = start + (first_new.unwrap_or(0) * RECORD_BYTES) as u64;
             return Ok(());

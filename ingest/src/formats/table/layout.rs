@@ -17,7 +17,7 @@ use crate::time::order::Evidence;
 use crate::time::prefix::{Clock, DateOrder, time_of_day};
 
 /// Cell separators, in order of preference.
-pub(super) const SEPARATORS: [u8; 4] = [b'\t', b';', b'|', b','];
+pub(super) const SEPARATORS: [u8; 4] = *b"\t;|,";
 /// Known tables without a header: minimum column count, the identifying column, its possible values, and the column
 /// names.
 const UNNAMED: [(usize, usize, &[&str], &[&str]); 1] = [(

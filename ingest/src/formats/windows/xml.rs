@@ -4,9 +4,9 @@
 //! An event ends at `</Event>`, regardless of line breaks. Declarations, comments and an enclosing `<Events>` are
 //! skipped. Other text before an event, and invalid XML, is stored as plain text with a `parse_error`.
 
-use quick_xml::Reader;
 use quick_xml::escape::resolve_predefined_entity;
 use quick_xml::events::{BytesRef, BytesStart, Event};
+use quick_xml::{Reader, XmlVersion};
 use vigil_model::{RecordBuilder, Timestamp};
 
 use super::Flattener;
@@ -166,7 +166,7 @@ fn take(flattener: &mut Flattener, event: Event<'_>, draft: &mut Draft<'_>) -> R
         }
         Event::End(_) => flattener.close(draft).map_err(unfit),
         Event::Text(text) => {
-            let text = text.xml_content().map_err(form)?;
+            let text = text.xml10_content();
             if flattener.is_closed() && !text.trim_ascii().is_empty() {
                 return Err("text outside of the event".into());
             }
@@ -174,38 +174,36 @@ fn take(flattener: &mut Flattener, event: Event<'_>, draft: &mut Draft<'_>) -> R
             Ok(())
         }
         Event::CData(text) => {
-            flattener.text(&text.xml_content().map_err(form)?);
+            flattener.text(&text.xml10_content());
             Ok(())
         }
-        Event::GeneralRef(reference) => refer(flattener, &reference),
+        Event::GeneralRef(reference) => {
+            refer(flattener, &reference);
+            Ok(())
+        }
         Event::Comment(_) | Event::Decl(_) | Event::PI(_) | Event::Eof => Ok(()),
         Event::DocType(_) => Err("a document type has no place in an event".into()),
     }
 }
 
 fn open(flattener: &mut Flattener, start: &BytesStart<'_>, draft: &mut Draft<'_>) -> Result<(), Mismatch> {
-    flattener.open(local(start.local_name().into_inner())?).map_err(unfit)?;
+    flattener.open(start.local_name().into_inner()).map_err(unfit)?;
     for attribute in start.attributes() {
         let attribute = attribute.map_err(form)?;
-        let value = attribute.unescape_value().map_err(form)?;
-        flattener.attribute(local(attribute.key.into_inner())?, &value, draft).map_err(unfit)?;
+        let value = attribute.normalized_value(XmlVersion::Implicit1_0).map_err(form)?;
+        flattener.attribute(attribute.key.into_inner(), &value, draft).map_err(unfit)?;
     }
     Ok(())
 }
 
 /// Resolves `&lt;` or `&#10;`. An unknown reference is kept as is.
-fn refer(flattener: &mut Flattener, reference: &BytesRef<'_>) -> Result<(), Mismatch> {
-    let name = reference.decode().map_err(form)?;
-    match (reference.resolve_char_ref(), resolve_predefined_entity(&name)) {
+fn refer(flattener: &mut Flattener, reference: &BytesRef<'_>) {
+    let name: &str = reference;
+    match (reference.resolve_char_ref(), resolve_predefined_entity(name)) {
         (Ok(Some(letter)), _) => flattener.text(letter.encode_utf8(&mut [0; 4])),
         (_, Some(text)) => flattener.text(text),
-        _ => [("&"), &name, ";"].iter().for_each(|part| flattener.text(part)),
+        _ => ["&", name, ";"].iter().for_each(|part| flattener.text(part)),
     }
-    Ok(())
-}
-
-fn local(name: &[u8]) -> Result<&str, Mismatch> {
-    std::str::from_utf8(name).map_err(form)
 }
 
 fn form(error: impl std::fmt::Display) -> Mismatch {

@@ -166,7 +166,7 @@ impl Table {
 }
 
 /// Delimiters that are auto-detected. The first of these that occurs in the header wins.
-const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
+const DELIMITERS: [u8; 4] = *b",;\t|";
 
 /// If the header is commented out (as in abuse.ch feeds), returns the number of lines above it and the table from there
 /// on. Otherwise returns the whole input.

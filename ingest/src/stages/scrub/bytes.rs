@@ -41,7 +41,7 @@ pub(crate) fn byte_before(text: &[u8], at: usize) -> u8 {
 #[inline]
 pub(crate) fn spaces(text: &[u8], from: usize) -> usize {
     let end = run_end(text, from, SPACES_MAX, |byte| matches!(byte, b' ' | b'\t'));
-    end + 2 * ahead(text, end, SPACES_MAX).chunks_exact(2).take_while(|pair| *pair == b"\\t").count()
+    end + 2 * ahead(text, end, SPACES_MAX).as_chunks::<2>().0.iter().take_while(|pair| *pair == b"\\t").count()
 }
 
 /// Skips whitespace, line breaks included.

@@ -10,7 +10,7 @@ const COUNTRIES: &str = "AD24AE23AL28AT20AZ28BA20BE16BG22BH22BI27BR29BY28CH21CR2
 
 /// Trigger patterns: a country and check digits.
 pub(crate) fn patterns() -> Vec<Vec<u8>> {
-    let pattern = |entry: &[u8]| {
+    let pattern = |entry: &[u8; 4]| {
         // Codes such as `DE` occur in every hash, so a separator or a non-ASCII character must precede them.
         let in_hashes = entry[..2].iter().all(u8::is_ascii_hexdigit);
         let before: Vec<Option<u8>> =
@@ -18,7 +18,7 @@ pub(crate) fn patterns() -> Vec<Vec<u8>> {
         let code = [entry[0], entry[1], b'0', b'0'];
         before.into_iter().map(move |before| before.into_iter().chain(code).collect())
     };
-    COUNTRIES.as_bytes().chunks_exact(4).flat_map(pattern).collect()
+    COUNTRIES.as_bytes().as_chunks::<4>().0.iter().flat_map(pattern).collect()
 }
 
 /// Recognises the IBAN whose country code and check digits end at `at`. It may be written in groups of four.
@@ -36,7 +36,7 @@ pub(crate) fn find(text: &[u8], at: usize) -> Option<Cut> {
 }
 
 fn length(country: &[u8]) -> Option<usize> {
-    let entry = COUNTRIES.as_bytes().chunks_exact(4).find(|entry| &entry[..2] == country)?;
+    let entry = COUNTRIES.as_bytes().as_chunks::<4>().0.iter().find(|entry| &entry[..2] == country)?;
     std::str::from_utf8(&entry[2..]).ok()?.parse().ok()
 }
 

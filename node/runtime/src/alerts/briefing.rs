@@ -63,7 +63,7 @@ impl Server {
         self.shared.startup_barrier.wait().await;
         let of_alerting = self.incidents.contents_for(caller).await.map_err(failed)?;
         let reply = blocking(move || self.reply(caller, &request, of_alerting)).await.map_err(failed)??;
-        call.replies.send(postcard::to_stdvec(&reply).map_err(failed)?).await
+        call.replies.send(postcard::to_vec(&reply).map_err(failed)?).await
     }
 
     fn reply(&self, caller: NodeId, request: &Request, of_alerting: Contents) -> Result<Reply, CallRefusal> {

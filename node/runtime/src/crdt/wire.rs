@@ -85,6 +85,6 @@ pub(crate) fn group(group: &BlockGroup) -> Option<Outgoing> {
 /// Encodes the last frame of a range stream.
 pub(crate) fn end(next: u64, end: End) -> Vec<u8> {
     let mut bytes = vec![END];
-    bytes.extend(postcard::to_stdvec(&(next, end)).expect("two numbers"));
+    bytes.extend(postcard::to_vec(&(next, end)).expect("two numbers"));
     bytes
 }

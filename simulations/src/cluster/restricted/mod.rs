@@ -104,7 +104,7 @@ impl<'a> Play<'a> {
     /// Delivers a pull of a whole log that no state machine has planned. Returns the number of blocks sent.
     fn pull(&mut self, site: usize, link: Link, log: LogId, part: Part) -> u64 {
         let pull = Pull { log, from: 0, until: u64::MAX, part, classes: ClassSet(0xff), bytes: u32::MAX };
-        let bytes = postcard::to_stdvec(&pull).expect("plain data");
+        let bytes = postcard::to_vec(&pull).expect("plain data");
         let who = self.process(site).who;
         let cluster = &mut self.0.cluster;
         let before = cluster.stats.served;

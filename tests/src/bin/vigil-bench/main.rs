@@ -152,12 +152,12 @@ fn list_benches() -> anyhow::Result<()> {
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "the figures are what this program is for")]
+#[allow(clippy::print_stdout, reason = "the figures are what this program is for")]
 fn print(text: &str) {
     println!("{text}");
 }
 
-#[expect(clippy::print_stderr, reason = "progress goes where it does not mix with figures")]
+#[allow(clippy::print_stderr, reason = "progress goes where it does not mix with figures")]
 fn print_stderr(text: &str) {
     eprintln!("{text}");
 }

@@ -30,7 +30,7 @@ impl Percentile {
         let mut node = place + 1;
         while node < self.sums.len() {
             self.sums[node] = moved(self.sums[node], times);
-            node += node & node.wrapping_neg();
+            node += node.isolate_lowest_one();
         }
         self.count = moved(self.count, times);
     }

@@ -42,7 +42,7 @@ impl Part<'_> {
 fn wide_texts(bytes: &[u8]) -> Vec<String> {
     let mut texts = Vec::new();
     let mut rest = bytes;
-    while let Some(end) = rest.chunks_exact(2).position(|unit| unit == [0, 0]) {
+    while let Some(end) = rest.as_chunks::<2>().0.iter().position(|unit| *unit == [0, 0]) {
         texts.push(utf16(&rest[..2 * end]));
         rest = &rest[2 * end + 2..];
     }
@@ -146,8 +146,8 @@ fn sid(bytes: &[u8]) -> String {
     }
     let authority = head[2..].iter().fold(0_u64, |whole, byte| whole << 8 | u64::from(*byte));
     let mut out = format!("S-{}-{authority}", head[0]);
-    for part in parts.chunks_exact(4) {
-        put(&mut out, format_args!("-{}", u32::from_le_bytes([part[0], part[1], part[2], part[3]])));
+    for part in parts.as_chunks::<4>().0 {
+        put(&mut out, format_args!("-{}", u32::from_le_bytes(*part)));
     }
     out
 }

@@ -35,7 +35,7 @@ impl FullPeers {
         foundation.calls.register(KIND, move |call| {
             let machine = shared.machine.lock();
             let is_out_of_reserve = matches!(machine.mode, Mode::NoSpace(_)) && machine.misses_control.is_some();
-            let reply = postcard::to_stdvec(&is_out_of_reserve);
+            let reply = postcard::to_vec(&is_out_of_reserve);
             async move { call.replies.send(reply.map_err(|error| CallRefusal::Failed(error.to_string()))?).await }
         });
         FullPeers { calls: foundation.calls.clone(), rows: foundation.rows.clone() }

@@ -137,7 +137,7 @@ impl Calls {
         request: &(impl Serialize + Sync),
         time_limit: Duration,
     ) -> Result<T, CallError> {
-        let request = postcard::to_stdvec(request).expect("a vector takes everything");
+        let request = postcard::to_vec(request).expect("a vector takes everything");
         let reply = async { self.call(member, kind, &request).await?.only_reply().await };
         let reply = tokio::time::timeout(time_limit, reply).await.map_err(|_| CallError::Busy)??;
         postcard::from_bytes(&reply).map_err(|error| CallError::Malformed(error.to_string()))

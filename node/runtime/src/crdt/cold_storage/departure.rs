@@ -42,10 +42,10 @@ impl ColdStorage {
         calls.register(KIND, move |call| {
             let cold_storage = cold_storage.clone();
             async move {
-                let malformed = |error: postcard::Error| CallRefusal::Failed(error.to_string());
-                let owners: BTreeSet<NodeId> = postcard::from_bytes(&call.request).map_err(malformed)?;
+                let owners: BTreeSet<NodeId> =
+                    postcard::from_bytes(&call.request).map_err(|it| CallRefusal::Failed(it.to_string()))?;
                 let names = cold_storage.own_store(owners).await.map_err(|it| CallRefusal::Failed(it.to_string()))?;
-                call.replies.send(postcard::to_stdvec(&names).expect("a vector takes everything")).await
+                call.replies.send(postcard::to_vec(&names).expect("a vector takes everything")).await
             }
         });
     }

@@ -61,7 +61,7 @@ impl PlacementService {
     pub(super) fn serve_disk_use(&self) {
         let disk = self.disk.clone();
         self.calls.register(KIND, move |call| {
-            let reply = postcard::to_stdvec(&*disk.latest.lock());
+            let reply = postcard::to_vec(&*disk.latest.lock());
             async move { call.replies.send(reply.map_err(|error| CallRefusal::Failed(error.to_string()))?).await }
         });
     }

@@ -56,7 +56,7 @@ impl PlacementService {
                         deleted_by_rule: head.dropped.get(&class).map_or_else(Vec::new, Dropped::by_rule),
                     }
                 });
-                call.replies.send(postcard::to_stdvec(&answer).expect("a vector takes everything")).await
+                call.replies.send(postcard::to_vec(&answer).expect("a vector takes everything")).await
             }
         });
     }

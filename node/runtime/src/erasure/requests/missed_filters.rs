@@ -40,7 +40,7 @@ impl Privacy {
             async move {
                 let filters = blocking(move || late::shared(&privacy.notes)).await;
                 let filters = filters.map_err(|error| CallRefusal::Failed(error.to_string()))?;
-                call.replies.send(postcard::to_stdvec(&filters).expect("a vector takes everything")).await
+                call.replies.send(postcard::to_vec(&filters).expect("a vector takes everything")).await
             }
         });
     }

@@ -76,7 +76,7 @@ impl Privacy {
             let added = self.with_copies(added).await.map_err(failed)?;
             self.write(request, added, &known.reason).await.map_err(failed)?;
         }
-        call.replies.send(postcard::to_stdvec(&count).map_err(failed)?).await
+        call.replies.send(postcard::to_vec(&count).map_err(failed)?).await
     }
 
     /// Returns those blocks of a site that are neither on a full member, nor with their author, nor in

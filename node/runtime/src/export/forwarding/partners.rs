@@ -89,7 +89,7 @@ pub(super) fn serve(forwarding: &Forwarding) {
     let served = forwarding.clone();
     forwarding.node.calls.register_for_all(CALL, move |call| {
         let report = report_for(&served, &call.request);
-        async move { call.replies.send(postcard::to_stdvec(&report?).expect("a vector takes everything")).await }
+        async move { call.replies.send(postcard::to_vec(&report?).expect("a vector takes everything")).await }
     });
 }
 

@@ -76,7 +76,7 @@ pub(super) fn serve(subscriptions: &Subscriptions) {
             let caller = call.caller;
             let reply = blocking(move || served.answer(caller, request)).await.map_err(|error| failed(&error))?;
             let reply = to_json(&reply.map_err(|error| failed(&error))?);
-            call.replies.send(postcard::to_stdvec(&reply).expect("a vector takes everything")).await
+            call.replies.send(postcard::to_vec(&reply).expect("a vector takes everything")).await
         }
     });
 }

@@ -22,7 +22,7 @@ const ANSWER_TIME_LIMIT: Duration = Duration::from_secs(3);
 pub(super) fn serve(calls: &Calls, admin: Admin) {
     calls.register(KIND, move |call| {
         let admin = admin.clone();
-        async move { call.replies.send(postcard::to_stdvec(&stays(&admin)).expect("a vector takes everything")).await }
+        async move { call.replies.send(postcard::to_vec(&stays(&admin)).expect("a vector takes everything")).await }
     });
 }
 

@@ -164,7 +164,7 @@ impl Replicator {
 
     fn pull(&self, link: Link, pull: PullId, request: &Pull) {
         let Some(peer) = self.tracker.peer(link) else { return };
-        let bytes = postcard::to_stdvec(request).expect("a pull is plain data");
+        let bytes = postcard::to_vec(request).expect("a pull is plain data");
         let capacity = self.capacity.clone();
         let core = self.core.clone();
         let transport = self.transport.clone();

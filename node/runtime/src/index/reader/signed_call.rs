@@ -42,7 +42,7 @@ pub(super) fn request(
     supervisor: &Supervisor,
 ) -> Request<Vec<Received>> {
     let question = Question { reads_cold_storage: cold != ColdReads::Never };
-    let question = postcard::to_stdvec(&question).expect("a vector takes everything");
+    let question = postcard::to_vec(&question).expect("a vector takes everything");
     let decode = move |bytes: &[u8], covered: &Share| {
         let bodies: Vec<SentBody> = postcard::from_bytes(bytes).map_err(|error| error.to_string())?;
         bodies.iter().map(|body| body.checked(&*store, class, covered)).collect::<Result<Vec<_>, String>>()
@@ -107,5 +107,5 @@ pub(super) fn answer(reader: &LogReader, asked: &Asked) -> Result<Answered, Call
     }
     let mut covered: Share = covered.into_iter().collect();
     covered.add_all(&expired);
-    Ok(Answered { covered, result: postcard::to_stdvec(&bodies).expect("a vector takes everything") })
+    Ok(Answered { covered, result: postcard::to_vec(&bodies).expect("a vector takes everything") })
 }

@@ -179,7 +179,7 @@ impl Remote {
     async fn call<T>(&self, member: NodeId, share: Share, request: &Request<T>) -> Result<(Share, Vec<u8>), CallError> {
         let malformed = |what: &str| CallError::Malformed(what.to_owned());
         let assignment = Assignment { class: request.class, erasures: self.erasures_of(request.class, &share), share };
-        let mut bytes = postcard::to_stdvec(&assignment).expect("a vector takes everything");
+        let mut bytes = postcard::to_vec(&assignment).expect("a vector takes everything");
         bytes.extend_from_slice(&request.question);
         let is_own_work = request.supervisor.requester().is_own();
         let (first, mut replies) = self.calls.first_reply(member, request.kind, &bytes, is_own_work).await?;

@@ -99,7 +99,7 @@ impl Elsewhere {
             kind,
             class: self.class,
             lacking,
-            question: postcard::to_stdvec(question).expect("a vector takes everything"),
+            question: postcard::to_vec(question).expect("a vector takes everything"),
             decode: Box::new(decode),
             supervisor: self.supervisor.clone(),
         };

@@ -132,7 +132,7 @@ impl Remote {
         let _memory = supervisor.reserve(result.len());
         let mut pieces = result.chunks(REMOTE_PIECE_BYTES);
         // Most results are short, and each reply costs a packet.
-        let mut first = postcard::to_stdvec(&covered).expect("a vector takes everything");
+        let mut first = postcard::to_vec(&covered).expect("a vector takes everything");
         first.extend_from_slice(pieces.next().unwrap_or_default());
         call.replies.send(first).await?;
         for piece in pieces {

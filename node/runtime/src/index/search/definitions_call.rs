@@ -89,6 +89,6 @@ pub(super) fn answer(queries: &Queries, asked: &Asked) -> Result<Answered, CallR
     queries.remote.add_dropped(&mut inventory);
     let covered = queries.remote.coverable(&inventory, &asked.share, &TimeRange::ALL);
     let bodies = bodies.into_iter().filter(|(log, seq, _)| covered.contains(log, *seq)).map(|(_, _, body)| body);
-    let result = postcard::to_stdvec(&bodies.collect::<Vec<_>>()).map_err(failed)?;
+    let result = postcard::to_vec(&bodies.collect::<Vec<_>>()).map_err(failed)?;
     Ok(Answered { covered, result })
 }

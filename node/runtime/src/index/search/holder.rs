@@ -35,7 +35,7 @@ pub(super) struct Context {
 
 /// Returns the question of a call.
 pub(super) fn question(of_index: &[u8], context: &Context) -> Vec<u8> {
-    [&postcard::to_stdvec(context).expect("a vector takes everything"), of_index].concat()
+    [&postcard::to_vec(context).expect("a vector takes everything"), of_index].concat()
 }
 
 /// Returns the refusal of a question that cannot be decoded.

@@ -52,7 +52,7 @@ pub(crate) fn request(
     wanted: &Wanted,
     supervisor: &Supervisor,
 ) -> Request<Vec<FetchedBody>> {
-    let question = postcard::to_stdvec(wanted).expect("a vector takes everything");
+    let question = postcard::to_vec(wanted).expect("a vector takes everything");
     Request { kind: KIND, class, lacking, question, decode: Box::new(decode), supervisor: supervisor.clone() }
 }
 
@@ -93,7 +93,7 @@ pub(super) fn answer(queries: &Queries, asked: &Asked) -> Result<Answered, CallR
             return Err(failed("the records are too large to send at once"));
         }
     }
-    let result = postcard::to_stdvec(&bodies).expect("a vector takes everything");
+    let result = postcard::to_vec(&bodies).expect("a vector takes everything");
     Ok(Answered { covered: coverable.without(&unread.into_iter().collect()), result })
 }
 

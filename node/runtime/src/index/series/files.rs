@@ -217,7 +217,7 @@ impl PageSink for SegmentWriter {
 
     fn write(&mut self, page: &[u8]) -> Result<Extent, RunError> {
         let offset = self.bytes;
-        let compressed = lz4_flex::compress_prepend_size(page);
+        let compressed = lz4_flex::block::compress_prepend_size(page);
         let mut stored = Vec::new();
         match &self.key {
             Some(key) => key.encrypt(offset, &[], &compressed, &mut stored),
@@ -260,14 +260,14 @@ impl SegmentFile {
 
     fn unpack(&self, offset: u64, stored: &[u8]) -> Option<Vec<u8>> {
         let Some(note) = &self.note else {
-            return lz4_flex::decompress_size_prepended(without_checksum(offset, stored)?).ok();
+            return lz4_flex::block::decompress_size_prepended(without_checksum(offset, stored)?).ok();
         };
         let key = self.files.cipher.as_ref()?.known(EncryptionDomain::Index, note)?;
         let mut compressed = Vec::new();
         if !key.decrypt(offset, &[], stored, &mut compressed) {
             return None;
         }
-        lz4_flex::decompress_size_prepended(&compressed).ok()
+        lz4_flex::block::decompress_size_prepended(&compressed).ok()
     }
 }
 

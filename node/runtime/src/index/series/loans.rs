@@ -187,6 +187,6 @@ impl SeriesStore {
         inventory.add_absent(&damaged.iter().filter_map(|it| Some((queries.store.log_id(it.log)?, it.seq))).collect());
         queries.remote.add_dropped(&mut inventory);
         let covered = queries.remote.coverable(&inventory, &held, &times);
-        Ok(Answered { covered, result: postcard::to_stdvec(&items).map_err(failed)? })
+        Ok(Answered { covered, result: postcard::to_vec(&items).map_err(failed)? })
     }
 }

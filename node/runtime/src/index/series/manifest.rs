@@ -59,7 +59,9 @@ impl From<Block> for BlockRef {
 
 impl Manifest {
     pub(super) fn encode(&self) -> Vec<u8> {
-        postcard::to_extend(self, vec![VERSION]).expect("a manifest has only numbers and lists")
+        let mut bytes = vec![VERSION];
+        postcard::to_extend(self, &mut bytes).expect("a manifest has only numbers and lists");
+        bytes
     }
 
     pub(super) fn decode(bytes: &[u8]) -> Option<Manifest> {

@@ -215,7 +215,7 @@ impl MinuteBodies {
             numbers.push(configuration);
         }
         let listed = (numbers, self.bodies_elsewhere, &self.versions);
-        self.hash = Hash::of(HASH_DOMAIN, &postcard::to_stdvec(&listed).expect("a vector takes everything"));
+        self.hash = Hash::of(HASH_DOMAIN, &postcard::to_vec(&listed).expect("a vector takes everything"));
     }
 }
 

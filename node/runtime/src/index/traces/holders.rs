@@ -179,9 +179,9 @@ fn answer(queries: &Queries, asked: &Asked) -> Result<Answered, CallRefusal> {
     let spans = Spans::for_member(queries, permitted, &covered, &asked.supervisor);
     let mut damaged = Share::default();
     let result = match &want {
-        Want::Matches => postcard::to_stdvec(&matches(&spans).map_err(failed)?),
-        Want::Minutes(minutes) => postcard::to_stdvec(&minutes_by_log(&spans, minutes)?),
-        Want::Spans(minutes) => postcard::to_stdvec(&spans_of(&spans, minutes, &mut damaged).map_err(failed)?),
+        Want::Matches => postcard::to_vec(&matches(&spans).map_err(failed)?),
+        Want::Minutes(minutes) => postcard::to_vec(&minutes_by_log(&spans, minutes)?),
+        Want::Spans(minutes) => postcard::to_vec(&spans_of(&spans, minutes, &mut damaged).map_err(failed)?),
     };
     queries.remote.add_dropped(&mut inventory);
     if queries.remote.coverable(&inventory, &covered, &time) != covered {

@@ -68,7 +68,7 @@ impl SentBody {
 
     pub(super) fn push(&mut self, offset: u32, start: Timestamp, values: &SpanValues<'_>) {
         let span: BasicSpan<'_> = (offset, start.0, std::array::from_fn(|index| BasicValue::of(&values[index])));
-        self.basic = postcard::to_extend(&span, std::mem::take(&mut self.basic)).expect("a vector takes everything");
+        postcard::to_extend(&span, &mut self.basic).expect("a vector takes everything");
         let mut items = Vec::new();
         values[BASIC_FIELDS..].iter().for_each(|value| value.encode(&mut items));
         Value::List(List::from_encoded(&items)).encode(&mut self.further);

@@ -51,7 +51,7 @@ async fn send_verdict(models: Arc<Models>, call: Call) -> Result<(), CallRefusal
 }
 
 async fn reply(call: &Call, answer: impl Serialize) -> Result<(), CallRefusal> {
-    let bytes = postcard::to_stdvec(&answer).map_err(refusal)?;
+    let bytes = postcard::to_vec(&answer).map_err(refusal)?;
     call.replies.send(bytes).await
 }
 

@@ -29,7 +29,7 @@ pub(super) fn serve(retries: &Retries) {
             let (log, runs): Request =
                 postcard::from_bytes(&call.request).map_err(|error| CallRefusal::Failed(error.to_string()))?;
             let held = served.held_here(log, runs.into_iter().map(SentRun::into_run).collect()).await;
-            call.replies.send(postcard::to_stdvec(&held).expect("a vector takes everything")).await
+            call.replies.send(postcard::to_vec(&held).expect("a vector takes everything")).await
         }
     });
 }

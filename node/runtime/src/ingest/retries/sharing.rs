@@ -103,7 +103,7 @@ async fn send_receipts(call: Call, recent: &RecentReceipts, members: &Members) -
         known.clear();
         if !receipts.is_empty() {
             let reply: Vec<SentReceipt> = receipts.into_iter().map(SentReceipt::of).collect();
-            call.replies.send(postcard::to_stdvec(&reply).expect("a vector takes everything")).await?;
+            call.replies.send(postcard::to_vec(&reply).expect("a vector takes everything")).await?;
         }
         // The sender lives as long as `recent`.
         let _ = added.changed().await;
@@ -165,7 +165,7 @@ impl Retries {
 
     async fn follow(&self, member: NodeId, request: &Request) -> Result<(), CallError> {
         let failed = |error: &dyn std::fmt::Display| CallError::Failed(error.to_string());
-        let request = postcard::to_stdvec(request).expect("a vector takes everything");
+        let request = postcard::to_vec(request).expect("a vector takes everything");
         let mut replies = self.calls.call(member, CALL, &request).await?;
         while let Some(reply) = replies.next().await? {
             let sent: Vec<SentReceipt> = postcard::from_bytes(&reply).map_err(|error| failed(&error))?;

@@ -151,7 +151,7 @@ impl Briefing {
         let control = self.members.snapshot();
         let count = held.items.len();
         held.items.retain(|id, _| held.contents.items.contains(id) && !control.erasures().contains(id));
-        let text = BASE64.encode(&postcard::to_stdvec(&held).expect("a vector takes everything"));
+        let text = BASE64.encode(&postcard::to_vec(&held).expect("a vector takes everything"));
         let saved = self.notes.write(&path(&self.notes), &text);
         if let Err(error) = &saved {
             tracing::debug!(%error, "cannot save the briefing; retrying");

@@ -60,7 +60,7 @@ pub(crate) struct Reply {
 
 impl Contents {
     pub(crate) fn hash(&self) -> Hash {
-        Hash::of("vigil briefing v1", &postcard::to_stdvec(self).expect("a vector takes everything"))
+        Hash::of("vigil briefing v1", &postcard::to_vec(self).expect("a vector takes everything"))
     }
 }
 

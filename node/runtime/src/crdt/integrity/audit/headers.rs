@@ -58,7 +58,7 @@ impl HeaderFetcher {
         let from = seqs.start;
         let until = seqs.end;
         let request = Pull { log, from, until, part: Part::Blocks, classes: ClassSet::NONE, bytes: BYTES_MAX };
-        let request = postcard::to_stdvec(&request).expect("a pull is plain data");
+        let request = postcard::to_vec(&request).expect("a pull is plain data");
         let mut headers = Vec::new();
         let read = async {
             let mut reader = self.transport.pull(link, &request).await.ok()?;

@@ -153,7 +153,7 @@ impl From<Refused> for ClusterFailure {
 
 /// Encodes a message.
 pub(super) fn encode<T: Serialize>(message: &T) -> Vec<u8> {
-    postcard::to_stdvec(message).expect("a message is plain data")
+    postcard::to_vec(message).expect("a message is plain data")
 }
 
 /// Decodes a message; `None` if it is invalid.

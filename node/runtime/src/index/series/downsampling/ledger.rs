@@ -76,7 +76,7 @@ impl Ledger {
         if self.state == self.saved {
             return Ok(());
         }
-        let encoded = postcard::to_stdvec(&self.state).expect("it has only numbers and lists");
+        let encoded = postcard::to_vec(&self.state).expect("it has only numbers and lists");
         let bytes = [blake3::hash(&encoded).as_bytes(), &encoded[..]].concat();
         vigil_os::replace(&self.file, &bytes, vigil_os::PRIVATE, Durability::Durable)
             .map_err(|error| RunError::file("write", &self.file, error))?;
