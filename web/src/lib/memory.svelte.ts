@@ -1,5 +1,6 @@
 // What a tab remembers between pages: the time range, and the last query of each page.
 // Links carry these, so an address alone still says what a page shows.
+import type { ReadonlyURL } from '$app/state';
 import { href, paramsOf, routePath } from './nav';
 import { CLOSED_EVENT } from './search/url';
 import { session } from './session.svelte';
@@ -21,7 +22,7 @@ function current(): Memory {
   return stored && stored.user === user ? stored : { user, range: {}, queries: {} };
 }
 
-export function remember(url: URL): void {
+export function remember(url: ReadonlyURL): void {
   const path = routePath(url);
   if (!HAS_RANGE.test(path)) return;
   const memory = { ...current() };

@@ -1,12 +1,15 @@
 // Links and navigation that work under a path prefix. Paths in the code never include the prefix.
-import { goto } from '$app/navigation';
-import { base } from '$app/paths';
+import { goto, type GotoOptions } from '$app/navigation';
+import { match, resolve } from '$app/paths';
 import { onMount } from 'svelte';
 
 /** Query parameters. Null, undefined and empty values are left out; a list repeats the parameter. */
 export type Params = Record<string, string | number | boolean | string[] | null | undefined>;
 
 type Address = Pick<URL, 'pathname' | 'search' | 'hash'>;
+
+/** The path prefix, without a slash at its end. */
+const base = resolve('/').slice(0, -1);
 
 /** Proxies commonly refuse addresses over 8 KB. A longer search has its query in the fragment, which is not sent. */
 const SEARCH_BYTES_MAX = 6000;
@@ -41,8 +44,15 @@ export function href(path: string, params?: Params): string {
   return base + (params ? withParams(path, params) : path);
 }
 
-export function navigate(path: string, params?: Params, options?: Parameters<typeof goto>[1]): Promise<void> {
-  return goto(href(path, params), options);
+/** Like `goto`, which rejects an address without a page. The browser loads that, and shows "Page not found". */
+export async function visit(url: string | URL, options?: GotoOptions): Promise<void> {
+  if (await match(url)) return goto(url, options);
+  if (options?.replace) location.replace(url);
+  else location.assign(url);
+}
+
+export function navigate(path: string, params?: Params, options?: GotoOptions): Promise<void> {
+  return visit(href(path, params), options);
 }
 
 export function routePath(url: { pathname: string }): string {
@@ -51,8 +61,7 @@ export function routePath(url: { pathname: string }): string {
 
 /** Changes parameters of the current page, keeping focus and scroll position. */
 export function setParams(params: Params, { replace = false } = {}): Promise<void> {
-  const options = { replaceState: replace, keepFocus: true, noScroll: true };
-  return navigate(pagePath(location), params, options);
+  return navigate(pagePath(location), params, { replace, reset: false });
 }
 
 /** `next` if it is a path of this application, else the start page. */
@@ -81,7 +90,7 @@ export function keepOnSignIn(draft: () => Params): void {
 }
 
 /** The sign-in page, set to return to `url`. */
-export function signInHref(url: URL | Location): string {
+export function signInHref(url: Address): string {
   const next = [...drafts].reduce((path, draft) => withParams(path, draft()), pagePath(url));
   return href('/login', { next: next === '/' ? null : next });
 }

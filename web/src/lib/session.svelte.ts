@@ -1,5 +1,5 @@
 // Who is signed in and what they may do. The layout loads this before any page renders.
-import type * as Api from '$lib/api/types';
+import type * as Api from '#lib/api/types.ts';
 import { api, request, toApiError, type ApiError } from './api';
 import { hasSessionCookie } from './api/client';
 import { href } from './nav';

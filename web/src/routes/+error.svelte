@@ -1,8 +1,8 @@
 <!-- The page for an unknown address or a page that failed to load. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { href } from '$lib/nav';
-  import { Card, Page } from '$lib/ui';
+  import { href } from '#lib/nav.ts';
+  import { Card, Page } from '#lib/ui/index.ts';
 </script>
 
 <Page title={page.status === 404 ? 'Page not found' : 'The page could not be loaded'} narrow>

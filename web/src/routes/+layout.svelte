@@ -1,24 +1,24 @@
 <!-- The frame of every page: skip link, navigation, notices, live updates and global dialogs. -->
 <script lang="ts">
-  import '$lib/styles/tokens.css';
-  import '$lib/styles/base.css';
-  import '$lib/styles/controls.css';
+  import '#lib/styles/tokens.css';
+  import '#lib/styles/base.css';
+  import '#lib/styles/controls.css';
   import { afterNavigate, goto } from '$app/navigation';
   import { navigating, page } from '$app/state';
-  import { live } from '$lib/api/live.svelte';
-  import { busyUntil, busyWhile, endStartup } from '$lib/busy.svelte';
-  import { remember } from '$lib/memory.svelte';
-  import { isManualPage, isPublicPage, signInHref } from '$lib/nav';
-  import { adoptPreferences, applyPreferences } from '$lib/preferences.svelte';
-  import { session } from '$lib/session.svelte';
-  import Banners from '$lib/shell/Banners.svelte';
-  import Brand from '$lib/shell/Brand.svelte';
-  import ManualLink from '$lib/shell/ManualLink.svelte';
-  import Overlays from '$lib/shell/Overlays.svelte';
-  import ThemeButton from '$lib/shell/ThemeButton.svelte';
-  import TopBar from '$lib/shell/TopBar.svelte';
-  import { ErrorMessage, Page } from '$lib/ui';
-  import Feedback from '$lib/ui/Feedback.svelte';
+  import { live } from '#lib/api/live.svelte.ts';
+  import { busyUntil, busyWhile, endStartup } from '#lib/busy.svelte.ts';
+  import { remember } from '#lib/memory.svelte.ts';
+  import { isManualPage, isPublicPage, signInHref } from '#lib/nav.ts';
+  import { adoptPreferences, applyPreferences } from '#lib/preferences.svelte.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import Banners from '#lib/shell/Banners.svelte';
+  import Brand from '#lib/shell/Brand.svelte';
+  import ManualLink from '#lib/shell/ManualLink.svelte';
+  import Overlays from '#lib/shell/Overlays.svelte';
+  import ThemeButton from '#lib/shell/ThemeButton.svelte';
+  import TopBar from '#lib/shell/TopBar.svelte';
+  import { ErrorMessage, Page } from '#lib/ui/index.ts';
+  import Feedback from '#lib/ui/Feedback.svelte';
   import { onMount, untrack } from 'svelte';
 
   let { children } = $props();

@@ -1,6 +1,6 @@
 // Loads the session before any page, and sends visitors without one to sign-in or setup.
-import { href, isManualPage, isPublicPage, routePath, signInHref } from '$lib/nav';
-import { session } from '$lib/session.svelte';
+import { href, isManualPage, isPublicPage, routePath, signInHref } from '#lib/nav.ts';
+import { session } from '#lib/session.svelte.ts';
 import { redirect } from '@sveltejs/kit';
 import type { LayoutLoad } from './$types';
 

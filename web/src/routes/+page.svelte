@@ -1,17 +1,17 @@
 <!-- The home page: what is broken, who is on call, which nodes are behind, and what changed. -->
 <script lang="ts">
-  import { live } from '$lib/api/live.svelte';
-  import Changes from '$lib/home/Changes.svelte';
-  import Checks from '$lib/home/Checks.svelte';
-  import Incidents from '$lib/home/Incidents.svelte';
-  import NodeProblems from '$lib/home/NodeProblems.svelte';
-  import OnCall from '$lib/home/OnCall.svelte';
-  import { findingsOf, watchOverview } from '$lib/home/overview';
-  import PathReminder from '$lib/home/PathReminder.svelte';
-  import Sites from '$lib/home/Sites.svelte';
-  import { verdict } from '$lib/home/verdict';
-  import { session } from '$lib/session.svelte';
-  import { Page, Status } from '$lib/ui';
+  import { live } from '#lib/api/live.svelte.ts';
+  import Changes from '#lib/home/Changes.svelte';
+  import Checks from '#lib/home/Checks.svelte';
+  import Incidents from '#lib/home/Incidents.svelte';
+  import NodeProblems from '#lib/home/NodeProblems.svelte';
+  import OnCall from '#lib/home/OnCall.svelte';
+  import { findingsOf, watchOverview } from '#lib/home/overview.ts';
+  import PathReminder from '#lib/home/PathReminder.svelte';
+  import Sites from '#lib/home/Sites.svelte';
+  import { verdict } from '#lib/home/verdict.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Page, Status } from '#lib/ui/index.ts';
 
   const overview = watchOverview();
   const { incidents, checks, fleet, schedules, sites } = overview;

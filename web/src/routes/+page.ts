@@ -1,7 +1,7 @@
 // Leads to the setup on a new node, and past the home page for those who may not see its incidents.
-import { href } from '$lib/nav';
-import { runQuery } from '$lib/search/query';
-import { session } from '$lib/session.svelte';
+import { href } from '#lib/nav.ts';
+import { runQuery } from '#lib/search/query.ts';
+import { session } from '#lib/session.svelte.ts';
 import { redirect } from '@sveltejs/kit';
 import type { PageLoad } from './$types';
 

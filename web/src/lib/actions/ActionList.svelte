@@ -1,10 +1,10 @@
 <!-- Actions with their state and remaining time, and what a person can do about each. -->
 <script lang="ts">
-  import { capitalize, formatDuration } from '$lib/format';
-  import { incidentPath } from '$lib/incidents/api';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { confirm, now, Text, Time, toast } from '$lib/ui';
+  import { capitalize, formatDuration } from '#lib/format.ts';
+  import { incidentPath } from '#lib/incidents/api.ts';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { confirm, now, Text, Time, toast } from '#lib/ui/index.ts';
   import { decide, detailText, resultText, stateText, WAITING, type Action } from './api';
   import ApproveDialog from './ApproveDialog.svelte';
   import PlanFacts from './PlanFacts.svelte';
@@ -38,14 +38,14 @@
 </script>
 
 {#snippet button(text: string, item: Action, onclick: () => unknown, primary = false)}
-  <button type="button" class="button" class:primary {onclick}>
+  <button type="button" class={['button', { primary }]} {onclick}>
     {text}<span class="sr-only">: {item.summary}</span>
   </button>
 {/snippet}
 
 <ul aria-label={label}>
   {#each items as item (item.id)}
-    {@const isPending = item.state === 'awaiting_approval'}
+    {const isPending = $derived(item.state === 'awaiting_approval')}
     <li>
       <div class="text">
         <h3><span class="mono"><Text text={item.summary} /></span> on {item.node}</h3>

@@ -1,8 +1,8 @@
 <!-- Shows a plan, and signs it with a passkey or a key file. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import type { ActionPlan } from '$lib/api/types';
-  import { Dialog, toast } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type { ActionPlan } from '#lib/api/types.ts';
+  import { Dialog, toast } from '#lib/ui/index.ts';
   import { decide, resultText, type Action } from './api';
   import PlanFacts from './PlanFacts.svelte';
   import { passkeyIds, signWithFile, signWithPasskey } from './signing';

@@ -1,8 +1,8 @@
 <!-- The actions of one incident. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import type { Incident } from '$lib/incidents/api';
-  import { Card, Loaded } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type { Incident } from '#lib/incidents/api.ts';
+  import { Card, Loaded } from '#lib/ui/index.ts';
   import ActionList from './ActionList.svelte';
   import { listActions } from './api';
 

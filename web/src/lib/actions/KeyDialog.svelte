@@ -1,9 +1,9 @@
 <!-- Makes a passkey for approvals, and shows its lines for the executor's file. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import { passkeysSupported } from '$lib/auth/passkey';
-  import { session } from '$lib/session.svelte';
-  import { CodeBlock, Dialog, Field } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { passkeysSupported } from '#lib/auth/passkey.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { CodeBlock, Dialog, Field } from '#lib/ui/index.ts';
   import { newPasskey } from './signing';
 
   let { open = $bindable() }: { open: boolean } = $props();

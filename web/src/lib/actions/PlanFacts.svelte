@@ -1,7 +1,7 @@
 <!-- What an action would do. Everything here is covered by an approval. -->
 <script lang="ts">
-  import type { ActionPlan } from '$lib/api/types';
-  import { capitalize } from '$lib/format';
+  import type { ActionPlan } from '#lib/api/types.ts';
+  import { capitalize } from '#lib/format.ts';
 
   let { plan }: { plan: ActionPlan } = $props();
 

@@ -1,11 +1,11 @@
 <!-- Asks for an action, after showing its plan. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import type { ActionPreview } from '$lib/api/types';
-  import { sentence } from '$lib/format';
-  import { session } from '$lib/session.svelte';
-  import { Dialog, Field, Notice, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type { ActionPreview } from '#lib/api/types.ts';
+  import { sentence } from '#lib/format.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Dialog, Field, Notice, toast } from '#lib/ui/index.ts';
   import PlanFacts from './PlanFacts.svelte';
 
   const VERBS = [

@@ -1,7 +1,7 @@
 // Signs a plan with a person's own key. The hash is computed here from the text that is shown, and no secret is sent.
-import type { PlanSignature } from '$lib/api/types';
-import { createPasskey, getPasskey } from '$lib/auth/passkey';
-import { fromBase64Url, toBase64Url } from '$lib/base64url';
+import type { PlanSignature } from '#lib/api/types.ts';
+import { createPasskey, getPasskey } from '#lib/auth/passkey.ts';
+import { fromBase64Url, toBase64Url } from '#lib/base64url.ts';
 
 const KEY_FILE = /^vigil-approval-secret:([\w-]{43})$/;
 /** What precedes the seed of an Ed25519 key in PKCS #8 (RFC 8410). */

@@ -1,7 +1,7 @@
 // Requests to the node's HTTP API: path prefix, CSRF header, JSON and errors.
 import { goto } from '$app/navigation';
-import { busyUntil } from '$lib/busy.svelte';
-import { href, isPublicPage, signInHref, type Params } from '$lib/nav';
+import { busyUntil } from '#lib/busy.svelte.ts';
+import { href, isPublicPage, signInHref, type Params } from '#lib/nav.ts';
 import { errorFromResponse, isAbort, unreachable } from './error';
 
 export interface Options {

@@ -1,5 +1,5 @@
 // Failed requests, with the node's own message and hint.
-import type * as Api from '$lib/api/types';
+import type * as Api from '#lib/api/types.ts';
 
 export class ApiError extends Error {
   readonly code: string;

@@ -1,5 +1,5 @@
 // The HTTP API client.
-export type { Params } from '$lib/nav';
+export type { Params } from '#lib/nav.ts';
 export { absoluteUrl, api, request, type Options } from './client';
 export { download, saveFile } from './download';
 export { ApiError, isAbort, toApiError } from './error';

@@ -1,6 +1,6 @@
 // The browser's one connection to `GET /v1/live`, which names the topics that have changed.
-import { href } from '$lib/nav';
-import { preferences } from '$lib/preferences.svelte';
+import { href } from '#lib/nav.ts';
+import { preferences } from '#lib/preferences.svelte.ts';
 import { on } from 'svelte/events';
 import { createSubscriber } from 'svelte/reactivity';
 import { request } from './client';

@@ -1,5 +1,5 @@
 // Reactive state for data that a page loads (`resource`) and for changes that it sends (`action`).
-import { busyUntil, busyWhile } from '$lib/busy.svelte';
+import { busyUntil, busyWhile } from '#lib/busy.svelte.ts';
 import { untrack } from 'svelte';
 import { isAbort, toApiError, type ApiError } from './error';
 import { live, type Topic } from './live.svelte';

@@ -1,7 +1,7 @@
 <!-- Adds, edits or deletes one asset. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import { confirm, Dialog, Field, toast } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { confirm, Dialog, Field, toast } from '#lib/ui/index.ts';
   import { CRITICALITIES, deleteAsset, editAsset, KINDS, type Asset } from './api';
 
   let { onchange }: { onchange: () => void } = $props();
@@ -82,7 +82,7 @@
   <Field label="Tags" bind:value={form.tags} hint="Separated by commas." />
   {#snippet footer()}
     {#if existing}
-      {@const asset = existing}
+      {const asset = $derived(existing)}
       <button class="button danger" type="button" onclick={() => remove(asset)}>Delete…</button>
     {/if}
   {/snippet}

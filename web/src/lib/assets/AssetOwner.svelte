@@ -1,6 +1,6 @@
 <!-- The owner of an asset, with a warning if nobody of that name can be paged. -->
 <script lang="ts">
-  import { Status, Text } from '$lib/ui';
+  import { Status, Text } from '#lib/ui/index.ts';
   import type { Asset } from './api';
 
   let { asset }: { asset: Asset } = $props();

@@ -1,8 +1,8 @@
 <!-- The assets that an incident is about, the most critical first. -->
 <script lang="ts">
-  import { capitalize } from '$lib/format';
-  import IncidentSeverity from '$lib/incidents/IncidentSeverity.svelte';
-  import { Card, Text } from '$lib/ui';
+  import { capitalize } from '#lib/format.ts';
+  import IncidentSeverity from '#lib/incidents/IncidentSeverity.svelte';
+  import { Card, Text } from '#lib/ui/index.ts';
   import { assetHref, type Asset } from './api';
   import AssetOwner from './AssetOwner.svelte';
 

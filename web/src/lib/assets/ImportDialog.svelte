@@ -1,8 +1,8 @@
 <!-- Imports a CSV file of assets. A dry run shows its changes or errors first. -->
 <script lang="ts">
-  import { action, resource } from '$lib/api/resource.svelte';
-  import { formatNumber, plural, sentence } from '$lib/format';
-  import { Checkbox, Dialog, Field, Notice, Table, toast } from '$lib/ui';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import { formatNumber, plural, sentence } from '#lib/format.ts';
+  import { Checkbox, Dialog, Field, Notice, Table, toast } from '#lib/ui/index.ts';
   import { importAssets, KINDS } from './api';
 
   let { onclose, onchange }: { onclose: () => void; onchange: () => void } = $props();

@@ -1,8 +1,8 @@
 // Types and requests for the inventory of assets.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
-import { capitalize } from '$lib/format';
-import { href, type Params } from '$lib/nav';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
+import { capitalize } from '#lib/format.ts';
+import { href, type Params } from '#lib/nav.ts';
 
 export type Asset = Api.Asset;
 

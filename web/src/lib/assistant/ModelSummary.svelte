@@ -1,9 +1,9 @@
 <!-- A language model's wording of an explanation. It shows nothing unless an operator has enabled a model. -->
 <script lang="ts">
-  import { api, type Params } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import type { AssistantAnswer, AssistantStatus } from '$lib/api/types';
-  import { ErrorMessage } from '$lib/ui';
+  import { api, type Params } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type { AssistantAnswer, AssistantStatus } from '#lib/api/types.ts';
+  import { ErrorMessage } from '#lib/ui/index.ts';
   import Statements from './Statements.svelte';
 
   /** The parameters of `/v1/explain`. */

@@ -1,8 +1,8 @@
 <!-- A model's statements as plain text, followed by the numbered evidence that they cite. -->
 <script lang="ts">
-  import type { Citation, ModelAnswer, ModelStatement } from '$lib/api/types';
-  import Claims from '$lib/explain/Claims.svelte';
-  import { Text } from '$lib/ui';
+  import type { Citation, ModelAnswer, ModelStatement } from '#lib/api/types.ts';
+  import Claims from '#lib/explain/Claims.svelte';
+  import { Text } from '#lib/ui/index.ts';
 
   let { answer }: { answer: ModelAnswer } = $props();
 

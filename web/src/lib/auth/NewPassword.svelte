@@ -1,6 +1,6 @@
 <!-- A new password, entered twice. The form cannot be submitted while the two differ. -->
 <script lang="ts">
-  import { Field } from '$lib/ui';
+  import { Field } from '#lib/ui/index.ts';
 
   let { value = $bindable(), label = 'Password' }: { value: string; label?: string } = $props();
   let repeated = $state('');

@@ -1,8 +1,8 @@
 <!-- New recovery codes, which the node shows only once. -->
 <script lang="ts">
-  import { saveFile } from '$lib/api';
-  import { CopyButton, Icon } from '$lib/ui';
-  import { autofocus } from '$lib/ui/focus';
+  import { saveFile } from '#lib/api/index.ts';
+  import { CopyButton, Icon } from '#lib/ui/index.ts';
+  import { autofocus } from '#lib/ui/focus.ts';
 
   let { codes }: { codes: string[] } = $props();
   const text = $derived(codes.join('\n') + '\n');

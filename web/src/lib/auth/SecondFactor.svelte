@@ -1,8 +1,8 @@
 <!-- Asks for a one-time code, a recovery code or a passkey. -->
 <script lang="ts">
-  import { Field, Icon } from '$lib/ui';
+  import { Field, Icon } from '#lib/ui/index.ts';
   import type { Credentials } from './credentials.svelte';
-  import { autofocus } from '$lib/ui/focus';
+  import { autofocus } from '#lib/ui/focus.ts';
   import { passkeysSupported } from './passkey';
 
   let { credentials = $bindable(), onpasskey }: { credentials: Credentials; onpasskey: () => void } = $props();

@@ -1,9 +1,9 @@
 <!-- Signs in with a name and a password, of a local account (with its second factor) or of the LDAP directory. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { action } from '$lib/api/resource.svelte';
-  import { ErrorMessage, Field } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { ErrorMessage, Field } from '#lib/ui/index.ts';
   import { Credentials } from './credentials.svelte';
   import RecoveryCodes from './RecoveryCodes.svelte';
   import SecondFactor from './SecondFactor.svelte';

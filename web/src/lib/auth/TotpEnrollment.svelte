@@ -1,8 +1,8 @@
 <!-- Hands a new TOTP secret to an authenticator app and asks for its first code. -->
 <script lang="ts">
-  import { CodeBlock, Field, QrCode } from '$lib/ui';
+  import { CodeBlock, Field, QrCode } from '#lib/ui/index.ts';
   import type { TotpOffer } from './credentials.svelte';
-  import { autofocus } from '$lib/ui/focus';
+  import { autofocus } from '#lib/ui/focus.ts';
 
   let { offer, code = $bindable() }: { offer: TotpOffer; code: string } = $props();
 </script>

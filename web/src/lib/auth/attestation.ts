@@ -1,5 +1,5 @@
 // Takes the public key of a new passkey from its attestation object, which every authenticator provides.
-import { toBase64Url } from '$lib/base64url';
+import { toBase64Url } from '#lib/base64url.ts';
 
 type Cbor = number | string | Uint8Array | Cbor[] | Map<Cbor, Cbor>;
 

@@ -1,6 +1,6 @@
 // A password and, once the node asks for it, a second factor: used to sign in and before changing either of them.
-import { api, ApiError } from '$lib/api';
-import type * as Api from '$lib/api/types';
+import { api, ApiError } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
 import { getPasskey } from './passkey';
 
 export type TotpOffer = Api.TotpOffer;

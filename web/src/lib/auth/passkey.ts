@@ -2,7 +2,7 @@
 //
 // Password managers answer in the browser's place, with objects whose methods (`toJSON`, `getPublicKey` and others) are
 // missing or throw. So only the plain properties of a credential are read.
-import { fromBase64Url, toBase64Url } from '$lib/base64url';
+import { fromBase64Url, toBase64Url } from '#lib/base64url.ts';
 import { readAttestation } from './attestation';
 
 export const passkeysSupported = () => typeof PublicKeyCredential !== 'undefined' && 'credentials' in navigator;

@@ -1,12 +1,12 @@
 <!-- One check: its history, what each site sees, its response times and its outages. -->
 <script lang="ts">
-  import type { CheckStatus } from '$lib/api/types';
-  import { changeFor } from '$lib/fleet/file-changes';
-  import Remedy from '$lib/fleet/Remedy.svelte';
-  import { formatDuration, plural } from '$lib/format';
-  import { session } from '$lib/session.svelte';
-  import { readable } from '$lib/sites/text';
-  import { Card, Empty, Notice, Table, Text, Time } from '$lib/ui';
+  import type { CheckStatus } from '#lib/api/types.ts';
+  import { changeFor } from '#lib/fleet/file-changes.ts';
+  import Remedy from '#lib/fleet/Remedy.svelte';
+  import { formatDuration, plural } from '#lib/format.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { readable } from '#lib/sites/text.ts';
+  import { Card, Empty, Notice, Table, Text, Time } from '#lib/ui/index.ts';
   import { formatUptime, STATES } from './api';
   import CheckState from './CheckState.svelte';
   import HeartbeatUrl from './HeartbeatUrl.svelte';

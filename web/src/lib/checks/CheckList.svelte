@@ -1,12 +1,12 @@
 <!-- All checks, those that need attention first. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import type { CheckList, CheckState as State } from '$lib/api/types';
-  import { formatDuration, formatNumber } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { readable } from '$lib/sites/text';
-  import { Card, Empty, Field, Table, Text, Time } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type { CheckList, CheckState as State } from '#lib/api/types.ts';
+  import { formatDuration, formatNumber } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { readable } from '#lib/sites/text.ts';
+  import { Card, Empty, Field, Table, Text, Time } from '#lib/ui/index.ts';
   import { formatUptime, REFRESH_MS, responseTimes, STATES } from './api';
   import CheckState from './CheckState.svelte';
   import HistoryBars from './HistoryBars.svelte';
@@ -51,7 +51,7 @@
   <Card flush>
     <Table label="Checks" columns={COLUMNS} rows={matching.slice(0, limit)} key={({ id }) => id}>
       {#snippet row(check)}
-        {@const time = times.data?.get(check.id)}
+        {const time = $derived(times.data?.get(check.id))}
         <td>
           <a href={href('/checks', { id: check.id })}>{check.name}</a>
           <p class="note target">{check.type} · {check.target}</p>

@@ -1,7 +1,7 @@
 <!-- The state of a check, or of one of its sites. -->
 <script lang="ts">
-  import type { CheckState } from '$lib/api/types';
-  import { Status } from '$lib/ui';
+  import type { CheckState } from '#lib/api/types.ts';
+  import { Status } from '#lib/ui/index.ts';
   import { STATES } from './api';
 
   let { state, site }: { state: CheckState; site?: string } = $props();

@@ -1,7 +1,7 @@
 <!-- Shows the secret URL of a heartbeat on request, and rotates it. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import { Card, CodeBlock, confirm, ErrorMessage } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { Card, CodeBlock, confirm, ErrorMessage } from '#lib/ui/index.ts';
   import { heartbeatUrl } from './api';
 
   let { id }: { id: string } = $props();

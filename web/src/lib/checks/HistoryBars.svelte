@@ -1,6 +1,6 @@
 <!-- The history of a check as bars, oldest first. An outage shortens a bar, so that colour is not the only sign. -->
 <script lang="ts">
-  import { formatTime } from '$lib/format';
+  import { formatTime } from '#lib/format.ts';
   import { formatUptime } from './api';
 
   interface Props {
@@ -17,7 +17,7 @@
     `From ${formatTime(Date.parse(from) + index * step)}: ${share === null ? 'not observed' : `${formatUptime(share)} up`}`;
 </script>
 
-<div class:tall role="img" aria-label="{outages} of {history.length} periods had an outage">
+<div class={{ tall }} role="img" aria-label="{outages} of {history.length} periods had an outage">
   {#each history as share, index (index)}
     <span
       class={share === null ? 'unseen' : share === 1 ? 'up' : share > 0.5 ? 'partial' : 'down'}

@@ -1,12 +1,12 @@
 <!-- The response times of a check from each site, or the durations of a job. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { loadMetrics } from '$lib/metrics/load';
-  import MetricResult from '$lib/metrics/MetricResult.svelte';
-  import { quote } from '$lib/metrics/promql';
-  import { href } from '$lib/nav';
-  import CreateAlert from '$lib/rules/CreateAlert.svelte';
-  import { Card, Loaded } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { loadMetrics } from '#lib/metrics/load.ts';
+  import MetricResult from '#lib/metrics/MetricResult.svelte';
+  import { quote } from '#lib/metrics/promql.ts';
+  import { href } from '#lib/nav.ts';
+  import CreateAlert from '#lib/rules/CreateAlert.svelte';
+  import { Card, Loaded } from '#lib/ui/index.ts';
 
   let { id, title, spanMs }: { id: string; title: string; spanMs: number } = $props();
 

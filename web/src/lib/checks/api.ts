@@ -1,8 +1,8 @@
 // Requests about uptime checks and heartbeats, and the words for their states.
-import { api } from '$lib/api';
-import type { CheckList, CheckState, CheckTrial, HeartbeatUrl } from '$lib/api/types';
-import { post, type QueryData } from '$lib/metrics/api';
-import type { Tone } from '$lib/ui';
+import { api } from '#lib/api/index.ts';
+import type { CheckList, CheckState, CheckTrial, HeartbeatUrl } from '#lib/api/types.ts';
+import { post, type QueryData } from '#lib/metrics/api.ts';
+import type { Tone } from '#lib/ui/index.ts';
 
 export const KIND = 'checks';
 export const REFRESH_MS = 5000;

@@ -1,13 +1,13 @@
 <!-- Appends a panel to a saved dashboard or to a new one, and opens that. -->
 <script lang="ts">
-  import { action, resource } from '$lib/api/resource.svelte';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
   import { METRIC_TYPE_OPTIONS, TYPE_OPTIONS } from './panel-types';
   import { parseDashboard, parsePanel, PANELS_MAX, type QueryPanel } from './schema';
   import { listDashboards, loadDashboard, newId, saveDashboard } from './store';
   import { withPanel } from './layout';
-  import { sharedRange } from '$lib/memory.svelte';
-  import { navigate } from '$lib/nav';
-  import { Dialog, Field, toast } from '$lib/ui';
+  import { sharedRange } from '#lib/memory.svelte.ts';
+  import { navigate } from '#lib/nav.ts';
+  import { Dialog, Field, toast } from '#lib/ui/index.ts';
 
   let { panel, onclose }: { panel: QueryPanel; onclose: () => void } = $props();
 

@@ -1,8 +1,8 @@
 <!-- Horizontal bars, one for each row. Labels and values are text, so the chart needs no cursor. -->
 <script lang="ts">
-  import { formatNumber } from '$lib/format';
-  import { truncate } from '$lib/search/row';
-  import { reveal, Text } from '$lib/ui';
+  import { formatNumber } from '#lib/format.ts';
+  import { truncate } from '#lib/search/row.ts';
+  import { reveal, Text } from '#lib/ui/index.ts';
   import type { Display } from './schema';
   import { cssColor } from './strokes';
   import ThresholdMark from './ThresholdMark.svelte';
@@ -33,15 +33,15 @@
 
 <ol data-dense>
   {#each bars as { label, value, unit, color, isAnomaly, href, onclick }, index (index)}
-    {@const name = truncate(label, 120) || '(none)'}
-    {@const level = levelOf(value, display.thresholds)}
+    {const name = $derived(truncate(label, 120) || '(none)')}
+    {const level = $derived(levelOf(value, display.thresholds))}
     <li>
       {#if onclick}<button type="button" title="Filter by this value" {onclick}>
           <Text text={name} />
         </button>{:else}<span><Text text={name} /></span>{/if}
       <a {href} title={href && 'Show these events'} aria-label={href && `Show the events of ${reveal(name)}`}>
         <svg style:fill={color && cssColor(color)} class={level} height="12" aria-hidden="true">
-          <rect class:negative={value < 0} width="{(100 * lengthOf(value)) / largest}%" height="12" rx="2" />
+          <rect class={{ negative: value < 0 }} width="{(100 * lengthOf(value)) / largest}%" height="12" rx="2" />
         </svg>
       </a>
       <strong class="num">

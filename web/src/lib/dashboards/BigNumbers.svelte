@@ -1,7 +1,7 @@
 <!-- Values in large type, each with a gauge if there is a maximum. A single one needs no label. -->
 <script lang="ts">
-  import { truncate } from '$lib/search/row';
-  import { Text } from '$lib/ui';
+  import { truncate } from '#lib/search/row.ts';
+  import { Text } from '#lib/ui/index.ts';
   import type { Display } from './schema';
   import ThresholdMark from './ThresholdMark.svelte';
   import { levelOf } from './thresholds';
@@ -12,9 +12,9 @@
   const percent = (value: number, max: number) => Math.max(0, Math.min(100, (100 * value) / max)) || 0;
 </script>
 
-<ul class:several={numbers.length > 1}>
+<ul class={{ several: numbers.length > 1 }}>
   {#each numbers as { label = '', text, value }, index (index)}
-    {@const level = levelOf(value, display.thresholds)}
+    {const level = $derived(levelOf(value, display.thresholds))}
     <li class={level}>
       <p><Text text={display.words?.find((word) => word.value === value)?.text ?? text} /><ThresholdMark {level} /></p>
       {#if display.max && value !== undefined}

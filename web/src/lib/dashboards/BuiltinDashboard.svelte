@@ -1,7 +1,7 @@
 <!-- A built-in dashboard. It is read-only; editing starts a copy. -->
 <script lang="ts">
-  import { navigate } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
+  import { navigate } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
   import Editor from './Editor.svelte';
   import { copyOf, type Dashboard } from './schema';
   import Viewer from './Viewer.svelte';

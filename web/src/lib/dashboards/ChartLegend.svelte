@@ -1,7 +1,7 @@
 <!-- The legend of a chart. A click shows one series alone; with Ctrl, Cmd or Shift it adds or removes the series. -->
 <script lang="ts">
-  import { truncate } from '$lib/search/row';
-  import { reveal, Text } from '$lib/ui';
+  import { truncate } from '#lib/search/row.ts';
+  import { reveal, Text } from '#lib/ui/index.ts';
   import type { StyledSeries } from './plot';
   import Swatch from './Swatch.svelte';
 
@@ -34,7 +34,7 @@
     <li>
       <button
         type="button"
-        class:hidden={!isShown}
+        class={{ hidden: !isShown }}
         title={reveal(name)}
         aria-pressed={chosen.includes(name)}
         onclick={(event) => choose(event, name)}

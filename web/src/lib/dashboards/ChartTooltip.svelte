@@ -1,7 +1,7 @@
 <!-- The values at a chart's cursor, the largest first. Screen readers get them from the chart itself. -->
 <script lang="ts">
-  import { formatZoned } from '$lib/format';
-  import { Text } from '$lib/ui';
+  import { formatZoned } from '#lib/format.ts';
+  import { Text } from '#lib/ui/index.ts';
   import type { StyledSeries } from './plot';
   import Swatch from './Swatch.svelte';
 
@@ -39,7 +39,7 @@
 <div class="tooltip" data-testid="tooltip" aria-hidden="true" {@attach place}>
   <div class="muted">{formatZoned(time)}</div>
   {#each shown as { name, stroke, shape, text, isNearest }, index (index)}
-    <div class="entry" class:nearest={isNearest && entries.length > 1}>
+    <div class={['entry', { nearest: isNearest && entries.length > 1 }]}>
       <Swatch {stroke} filled={shape === 'stack'} /><span><Text text={name} /></span><strong>{text}</strong>
     </div>
   {:else}

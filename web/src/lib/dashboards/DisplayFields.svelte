@@ -1,6 +1,6 @@
 <!-- The unit and the thresholds of a panel. -->
 <script lang="ts">
-  import { Field } from '$lib/ui';
+  import { Field } from '#lib/ui/index.ts';
   import type { Display, QueryPanel } from './schema';
   import { UNIT_NAMES, UNIT_OPTIONS } from './units';
 
@@ -10,6 +10,7 @@
     { value: 'above', label: 'At or above these' },
     { value: 'below', label: 'Below these' },
   ];
+  // svelte-ignore state_referenced_locally
   const draft = $state({
     unit: display.unit ?? '',
     warning: String(display.thresholds?.warning ?? ''),

@@ -1,10 +1,11 @@
 <!-- Edits a draft of a dashboard. Nothing is stored before Save. -->
 <script lang="ts">
   import { onMount, tick } from 'svelte';
-  import { beforeNavigate, goto } from '$app/navigation';
-  import { toApiError } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import { Empty, ErrorMessage, Icon, Notice, Page, confirm, toast } from '$lib/ui';
+  import { beforeNavigate } from '$app/navigation';
+  import { toApiError } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { visit } from '#lib/nav.ts';
+  import { Empty, ErrorMessage, Icon, Notice, Page, confirm, toast } from '#lib/ui/index.ts';
   import JsonDialog from './JsonDialog.svelte';
   import { withPanel } from './layout';
   import PanelDialog from './PanelDialog.svelte';
@@ -99,7 +100,7 @@
     cancel();
     if (willUnload || !to || !(await mayDiscard())) return;
     finished = true;
-    await goto(to.url);
+    await visit(to.url);
   });
 </script>
 
@@ -133,7 +134,7 @@
   {#if draft.panels.length === 0}
     <Empty title="No panels yet">Choose Add panel to turn a query into a chart, a number or a table.</Empty>
   {:else if view.context}
-    {@const context = view.context}
+    {const context = $derived(view.context)}
     <PanelGrid
       panels={draft.panels}
       {context}
@@ -149,6 +150,6 @@
 {:else if dialog === 'json'}
   <JsonDialog source={draft} onapply={setDraft} onclose={close} />
 {:else if dialog && view.context}
-  {@const { panel } = dialog}
+  {const { panel } = $derived(dialog)}
   <PanelDialog {panel} context={view.context} onapply={(changed) => applyPanel(panel, changed)} onclose={close} />
 {/if}

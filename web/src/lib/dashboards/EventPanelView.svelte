@@ -1,9 +1,9 @@
 <!-- A panel with a VQL query. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
-  import { resource } from '$lib/api/resource.svelte';
-  import { href, navigate, type Params } from '$lib/nav';
-  import type { Envelope } from '$lib/search/query';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { href, navigate, type Params } from '#lib/nav.ts';
+  import type { Envelope } from '#lib/search/query.ts';
   import { getBoard } from './board';
   import { loadResult } from './load';
   import PanelCard from './PanelCard.svelte';

@@ -1,9 +1,9 @@
 <!-- Draws the answer to PromQL or LogQL queries as a heat map. -->
 <script lang="ts">
-  import type { MetricAnswer } from '$lib/metrics/load';
-  import { truncate } from '$lib/search/row';
-  import { reveal } from '$lib/ui';
-  import HeatMap from '$lib/ui/HeatMap.svelte';
+  import type { MetricAnswer } from '#lib/metrics/load.ts';
+  import { truncate } from '#lib/search/row.ts';
+  import { reveal } from '#lib/ui/index.ts';
+  import HeatMap from '#lib/ui/HeatMap.svelte';
   import { toHeatCells } from './heat-map';
   import type { MetricPanel } from './schema';
   import { formatValue } from './units';

@@ -1,10 +1,10 @@
 <!-- Imports a dashboard of Grafana or Vigil, after showing what it will lack. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import { plural, sentence } from '$lib/format';
-  import { navigate } from '$lib/nav';
-  import { Dialog, Field, Icon, Notice, Text, toast } from '$lib/ui';
-  import { autofocus } from '$lib/ui/focus';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { plural, sentence } from '#lib/format.ts';
+  import { navigate } from '#lib/nav.ts';
+  import { Dialog, Field, Icon, Notice, Text, toast } from '#lib/ui/index.ts';
+  import { autofocus } from '#lib/ui/focus.ts';
   import { importDashboard, type Imported, type Remarks } from './grafana';
   import { newId, saveDashboard } from './store';
 
@@ -65,8 +65,8 @@
   {onclose}
 >
   {#if imported}
-    {@const { dashboard, skipped, changed } = imported}
-    {@const panels = dashboard.panels.filter(({ type }) => type !== 'section')}
+    {const { dashboard, skipped, changed } = $derived(imported)}
+    {const panels = $derived(dashboard.panels.filter(({ type }) => type !== 'section'))}
     <Notice tone={skipped.size > 0 ? 'warn' : 'good'}>
       {plural(panels.length, 'panel')} and {plural(dashboard.variables.length, 'variable')} can be imported.
     </Notice>

@@ -1,10 +1,10 @@
 <!-- A flag on a chart where an incident began. Incidents that are close together share one. -->
 <script lang="ts">
-  import { formatZoned } from '$lib/format';
-  import { incidentPath, type Incident } from '$lib/incidents/api';
-  import { describeIncident } from '$lib/incidents/labels';
-  import { href } from '$lib/nav';
-  import { Icon } from '$lib/ui';
+  import { formatZoned } from '#lib/format.ts';
+  import { incidentPath, type Incident } from '#lib/incidents/api.ts';
+  import { describeIncident } from '#lib/incidents/labels.ts';
+  import { href } from '#lib/nav.ts';
+  import { Icon } from '#lib/ui/index.ts';
   import type { Board } from './board';
 
   interface Props {

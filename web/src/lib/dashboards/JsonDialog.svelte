@@ -1,7 +1,7 @@
 <!-- The dashboard as JSON: to copy it to another cluster, to import one, or to repair an invalid one. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import { CopyButton, Dialog, Field } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { CopyButton, Dialog, Field } from '#lib/ui/index.ts';
   import { parseDashboard, type Dashboard } from './schema';
 
   let { source, onapply, onclose }: { source: unknown; onapply: (dashboard: Dashboard) => void; onclose: () => void } =

@@ -1,11 +1,11 @@
 <!-- Events as log lines, each a link to the event in Search if its search is given. -->
 <script lang="ts">
-  import OriginLinks from '$lib/entities/OriginLinks.svelte';
-  import { href, type Params } from '$lib/nav';
-  import { levelOf, messageOf, originOf, pairsOf } from '$lib/search/common';
-  import { eventId, text, truncate, type Row } from '$lib/search/row';
-  import TraceLink from '$lib/traces/TraceLink.svelte';
-  import { Severity, Text, Time } from '$lib/ui';
+  import OriginLinks from '#lib/entities/OriginLinks.svelte';
+  import { href, type Params } from '#lib/nav.ts';
+  import { levelOf, messageOf, originOf, pairsOf } from '#lib/search/common.ts';
+  import { eventId, text, truncate, type Row } from '#lib/search/row.ts';
+  import TraceLink from '#lib/traces/TraceLink.svelte';
+  import { Severity, Text, Time } from '#lib/ui/index.ts';
   import { getBoard } from './board';
 
   let { rows, search, label }: { rows: Row[]; search?: Params; label: string } = $props();

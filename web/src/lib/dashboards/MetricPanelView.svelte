@@ -1,16 +1,16 @@
 <!-- A panel with PromQL or LogQL queries. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
-  import { resource } from '$lib/api/resource.svelte';
-  import { loadMetrics } from '$lib/metrics/load';
-  import MetricResult from '$lib/metrics/MetricResult.svelte';
-  import { reduceAnswer } from '$lib/metrics/series';
-  import { exploreHref } from '$lib/metrics/url';
-  import { envelopeOf, panelWarnings } from '$lib/metrics/warnings';
-  import type { Envelope } from '$lib/search/query';
-  import ResultTable from '$lib/search/ResultTable.svelte';
-  import Warnings from '$lib/metrics/Warnings.svelte';
-  import { LINES_MAX } from '$lib/metrics/loki';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { loadMetrics } from '#lib/metrics/load.ts';
+  import MetricResult from '#lib/metrics/MetricResult.svelte';
+  import { reduceAnswer } from '#lib/metrics/series.ts';
+  import { exploreHref } from '#lib/metrics/url.ts';
+  import { envelopeOf, panelWarnings } from '#lib/metrics/warnings.ts';
+  import type { Envelope } from '#lib/search/query.ts';
+  import ResultTable from '#lib/search/ResultTable.svelte';
+  import Warnings from '#lib/metrics/Warnings.svelte';
+  import { LINES_MAX } from '#lib/metrics/loki.ts';
   import { alertOf } from './alert';
   import HeatMapPanel from './HeatMapPanel.svelte';
   import LogList from './LogList.svelte';
@@ -71,7 +71,7 @@
     {controls}
   >
     {#snippet children({ panel: shown, answer }, asTable, room)}
-      {@const label = expandText(shown.title, context)}
+      {const label = $derived(expandText(shown.title, context))}
       {#if answer.lines?.length}
         <Warnings warnings={panelWarnings(answer.warnings)} />
         {#if shown.type === 'table'}<ResultTable rows={answer.lines} label="{label}: table" />
@@ -81,7 +81,7 @@
         <Warnings warnings={panelWarnings(answer.warnings)} />
         <HeatMapPanel {label} panel={shown} {answer} {room} />
       {:else}
-        {@const type = asTable || shown.type === 'logs' ? 'table' : shown.type}
+        {const type = $derived(asTable || shown.type === 'logs' ? 'table' : shown.type)}
         <MetricResult {label} {type} unit={shown.unit} display={shown} {answer} {room} brief />
       {/if}
     {/snippet}

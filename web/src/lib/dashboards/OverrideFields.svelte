@@ -1,8 +1,8 @@
 <!-- Edits the overrides of a panel: which series each is for, and what it changes. -->
 <script lang="ts">
-  import { capitalize } from '$lib/format';
-  import { including, type Options } from '$lib/rules/options';
-  import { Field, Icon } from '$lib/ui';
+  import { capitalize } from '#lib/format.ts';
+  import { including, type Options } from '#lib/rules/options.ts';
+  import { Field, Icon } from '#lib/ui/index.ts';
   import { AXES, LINE_STYLES, lookKeysOf, type Look, type Override } from './overrides';
   import { OVERRIDES_MAX, type MetricQuery } from './schema';
   import { COLOR_NAMES } from './strokes';
@@ -69,7 +69,7 @@
   <summary>Overrides for single {subject} ({overrides.length})</summary>
   <div class="stack">
     {#each overrides as override, index (index)}
-      {@const match = matchOf(override)}
+      {const match = $derived(matchOf(override))}
       <fieldset>
         <legend>Override {index + 1}</legend>
         <Field
@@ -85,8 +85,8 @@
           />
         {/if}
         {#each lookKeysOf(type) as key (key)}
-          {@const { label, options } = FIELDS[key]}
-          {@const value = String(override[key] ?? '')}
+          {const { label, options } = $derived(FIELDS[key])}
+          {const value = $derived(String(override[key] ?? ''))}
           <Field
             {label}
             options={options && including([{ value: '', label: 'Unchanged' }, ...options], value)}

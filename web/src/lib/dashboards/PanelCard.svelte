@@ -1,9 +1,9 @@
 <!-- The frame of a panel: its title, state and buttons around its latest result. -->
 <script lang="ts" generics="T">
   import type { ComponentProps, Snippet } from 'svelte';
-  import type { Resource } from '$lib/api/resource.svelte';
-  import CreateAlert from '$lib/rules/CreateAlert.svelte';
-  import { ErrorMessage, Icon, Status, type IconName } from '$lib/ui';
+  import type { Resource } from '#lib/api/resource.svelte.ts';
+  import CreateAlert from '#lib/rules/CreateAlert.svelte';
+  import { ErrorMessage, Icon, Status, type IconName } from '#lib/ui/index.ts';
   import { getBoard } from './board';
   import PanelFrame from './PanelFrame.svelte';
 

@@ -1,6 +1,6 @@
 <!-- The buttons of a panel in the editor. Whatever dragging does can also be done with keys, or with single clicks. -->
 <script lang="ts">
-  import { Icon, type IconName } from '$lib/ui';
+  import { Icon, type IconName } from '#lib/ui/index.ts';
   import { PANELS_MAX } from './schema';
 
   interface Props {

@@ -1,13 +1,13 @@
 <!-- Edits one panel, with a preview on real data. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import { capitalize } from '$lib/format';
-  import { debounced } from '$lib/incidents/debounced.svelte';
-  import QueryList from '$lib/metrics/QueryList.svelte';
-  import { withoutBlanks } from '$lib/metrics/url';
-  import { vql } from '$lib/search/language';
-  import QueryEditor from '$lib/search/QueryEditor.svelte';
-  import { Checkbox, Dialog, Field } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { capitalize } from '#lib/format.ts';
+  import { debounced } from '#lib/incidents/debounced.svelte.ts';
+  import QueryList from '#lib/metrics/QueryList.svelte';
+  import { withoutBlanks } from '#lib/metrics/url.ts';
+  import { vql } from '#lib/search/language.ts';
+  import QueryEditor from '#lib/search/QueryEditor.svelte';
+  import { Checkbox, Dialog, Field } from '#lib/ui/index.ts';
   import OverrideFields from './OverrideFields.svelte';
   import { lookKeysOf, type Override } from './overrides';
   import { withIds, withoutUnusedIds } from './query-ids';

@@ -1,7 +1,7 @@
 <!-- The box of a panel. In a cell of fixed height it tells its content how much room there is, and scrolls the rest. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
-  import { Icon, Popover, Text } from '$lib/ui';
+  import { Icon, Popover, Text } from '#lib/ui/index.ts';
 
   interface Props {
     title: string;
@@ -41,8 +41,7 @@
   {@render controls?.()}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls, so the keyboard must reach it) -->
   <div
-    class="body"
-    class:scrolls
+    class={['body', { scrolls }]}
     role="group"
     aria-label={scrolls ? title : undefined}
     tabindex={scrolls ? 0 : undefined}

@@ -5,7 +5,7 @@
 <script lang="ts">
   import { tick, type Snippet } from 'svelte';
   import { SvelteMap } from 'svelte/reactivity';
-  import { announce, Icon, Text } from '$lib/ui';
+  import { announce, Icon, Text } from '#lib/ui/index.ts';
   import { drag } from './drag';
   import { allowedSize, keyOf, resized, ROW_HEIGHT, sectionOf, sizeOf, type Size } from './layout';
   import PanelControls from './PanelControls.svelte';
@@ -112,9 +112,9 @@
   };
 </script>
 
-<div class="grid" class:dragging={moving} data-sized={isSized || undefined} bind:this={grid}>
+<div class={['grid', { dragging: moving }]} data-sized={isSized || undefined} bind:this={grid}>
   {#each panels as panel, index (keyOf(panel))}
-    {@const isSection = panel.type === 'section'}
+    {const isSection = $derived(panel.type === 'section')}
     {#snippet controls()}
       {#if editor}
         <PanelControls
@@ -132,12 +132,16 @@
     {#if isSection || isOpen(sectionOf(panels, index))}
       <!-- svelte-ignore a11y_no_static_element_interactions (the grip among the controls does the same) -->
       <div
-        class={isSection ? 'section' : 'cell'}
-        class:half={panel.width <= 6}
-        class:number={panel.type === 'number'}
-        class:editable={editor}
-        class:lifted={moving?.from === index}
-        class:target={(moving?.to === index && moving.from !== index) || resizing?.index === index}
+        class={[
+          isSection ? 'section' : 'cell',
+          {
+            half: panel.width <= 6,
+            number: panel.type === 'number',
+            editable: editor,
+            lifted: moving?.from === index,
+            target: (moving?.to === index && moving.from !== index) || resizing?.index === index,
+          },
+        ]}
         data-index={index}
         data-testid={isSection ? undefined : 'panel'}
         onpointerdown={(press) => grabByTitle(press, index)}

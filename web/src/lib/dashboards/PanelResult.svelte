@@ -1,13 +1,13 @@
 <!-- Draws a query result as the panel's type, or says why it cannot. -->
 <script lang="ts">
-  import { plural, sentence } from '$lib/format';
-  import { href, type Params } from '$lib/nav';
-  import { completeUntil } from '$lib/search/query';
-  import ResultTable from '$lib/search/ResultTable.svelte';
-  import { get, text, truncate, type Row } from '$lib/search/row';
-  import { absoluteRange, pinRange } from '$lib/search/url';
-  import { resolveRange } from '$lib/time-range';
-  import { Notice } from '$lib/ui';
+  import { plural, sentence } from '#lib/format.ts';
+  import { href, type Params } from '#lib/nav.ts';
+  import { completeUntil } from '#lib/search/query.ts';
+  import ResultTable from '#lib/search/ResultTable.svelte';
+  import { get, text, truncate, type Row } from '#lib/search/row.ts';
+  import { absoluteRange, pinRange } from '#lib/search/url.ts';
+  import { resolveRange } from '#lib/time-range.ts';
+  import { Notice } from '#lib/ui/index.ts';
   import { aggregationOf, finalStepOf, withValue } from './aggregation';
   import BarChart from './BarChart.svelte';
   import BigNumbers from './BigNumbers.svelte';

@@ -1,8 +1,8 @@
 <!-- One panel: runs its queries and shows the result, its completeness and its controls. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
-  import type { Envelope } from '$lib/search/query';
-  import { Text } from '$lib/ui';
+  import type { Envelope } from '#lib/search/query.ts';
+  import { Text } from '#lib/ui/index.ts';
   import EventPanelView from './EventPanelView.svelte';
   import MetricPanelView from './MetricPanelView.svelte';
   import PanelFrame from './PanelFrame.svelte';
@@ -25,7 +25,7 @@
 {:else if 'query' in panel}
   <EventPanelView {panel} {...rest} />
 {:else}
-  {@const text = expandText(panel.text ?? '', rest.context)}
+  {const text = $derived(expandText(panel.text ?? '', rest.context))}
   <PanelFrame
     title={expandText(panel.title, rest.context)}
     description={expandText(panel.description ?? '', rest.context)}

@@ -1,13 +1,13 @@
 <!-- A result of Search that is not a list of events: a fitting chart above its table. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import { capitalize } from '$lib/format';
-  import { setParams } from '$lib/nav';
-  import type { Answer, QueryRequest } from '$lib/search/query';
-  import type { Row } from '$lib/search/row';
-  import { session } from '$lib/session.svelte';
-  import { ErrorMessage, Icon } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { capitalize } from '#lib/format.ts';
+  import { setParams } from '#lib/nav.ts';
+  import type { Answer, QueryRequest } from '#lib/search/query.ts';
+  import type { Row } from '#lib/search/row.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { ErrorMessage, Icon } from '#lib/ui/index.ts';
   import AddToDashboard from './AddToDashboard.svelte';
   import { aggregationOf } from './aggregation';
   import { fittingType, loadResult } from './load';

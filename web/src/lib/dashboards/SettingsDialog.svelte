@@ -1,7 +1,7 @@
 <!-- Edits a dashboard's title, description, default time range and variables. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import { Checkbox, Dialog, Field, Icon } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { Checkbox, Dialog, Field, Icon } from '#lib/ui/index.ts';
   import { parseDashboard, REFRESH_INTERVALS, VARIABLES_MAX, type Dashboard, type Variable } from './schema';
   import { splitList } from './variables';
 

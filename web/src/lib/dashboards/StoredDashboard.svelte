@@ -1,11 +1,11 @@
 <!-- A stored dashboard: loads and validates it, and offers to edit, copy, delete or repair it. -->
 <script lang="ts">
-  import { toApiError } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import { documentPath } from '$lib/documents/api';
-  import { href, navigate } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Empty, ErrorMessage, Loaded, Notice, Page, Time, confirm, toast } from '$lib/ui';
+  import { toApiError } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { documentPath } from '#lib/documents/api.ts';
+  import { href, navigate } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Empty, ErrorMessage, Loaded, Notice, Page, Time, confirm, toast } from '#lib/ui/index.ts';
   import Editor from './Editor.svelte';
   import JsonDialog from './JsonDialog.svelte';
   import { copyOf, parseDashboard, type Dashboard } from './schema';
@@ -52,8 +52,8 @@
 </script>
 
 {#snippet actions()}
-  {@const { dashboard } = parsed}
-  {@const current = stored.data}
+  {const { dashboard } = $derived(parsed)}
+  {const current = $derived(stored.data)}
   {#if current && json && session.can('operateAll')}
     {#if dashboard}
       <button class="button" type="button" onclick={() => (editing = { dashboard, target: current })}>Edit</button>
@@ -71,7 +71,7 @@
 {#if editing}
   <Editor {...editing} ondone={done} />
 {:else if parsed.dashboard && stored.data}
-  {@const current = stored.data}
+  {const current = $derived(stored.data)}
   <Viewer dashboard={parsed.dashboard} {actions}>
     <ErrorMessage error={stored.error} retry={stored.reload} />
     {#if current.conflicts.length > 0}

@@ -1,7 +1,7 @@
 <!-- Says that a value is beyond a threshold, by shape and in words, so that colour is not the only cue. -->
 <script lang="ts">
-  import { capitalize } from '$lib/format';
-  import { Icon } from '$lib/ui';
+  import { capitalize } from '#lib/format.ts';
+  import { Icon } from '#lib/ui/index.ts';
   import type { Level } from './thresholds';
 
   let { level }: { level: Level | undefined } = $props();

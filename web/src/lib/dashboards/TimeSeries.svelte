@@ -4,11 +4,11 @@
   In a chart of events, a click or Enter opens the lines behind a bar.
 -->
 <script lang="ts">
-  import { formatZoned } from '$lib/format';
-  import type { Period } from '$lib/metrics/api';
-  import ExemplarMarks from '$lib/metrics/ExemplarMarks.svelte';
-  import type { Exemplar } from '$lib/metrics/exemplars';
-  import { navigate, setParams, type Params } from '$lib/nav';
+  import { formatZoned } from '#lib/format.ts';
+  import type { Period } from '#lib/metrics/api.ts';
+  import ExemplarMarks from '#lib/metrics/ExemplarMarks.svelte';
+  import type { Exemplar } from '#lib/metrics/exemplars.ts';
+  import { navigate, setParams, type Params } from '#lib/nav.ts';
   import ChartLegend from './ChartLegend.svelte';
   import ChartTooltip from './ChartTooltip.svelte';
   import { crosshair } from './crosshair.svelte';
@@ -261,8 +261,7 @@
 <div>
   <div class="frame">
     <div
-      class="plot"
-      class:linked={lines}
+      class={['plot', { linked: lines }]}
       role="slider"
       tabindex="0"
       aria-label="{label}. Shift and the arrow keys select a period, Enter zooms in.{linesOf
@@ -307,8 +306,8 @@
             </text>{/if}
         {/each}
         {#each drawn as { heights, segments, shape, axis, stroke, index } (index)}
-          {@const frame = { times, step, span, x, y: (value: number) => y(value, axis) }}
-          <g color={stroke.color} class:faint={isEmphasizing && index !== pointed}>
+          {const frame = $derived({ times, step, span, x, y: (value: number) => y(value, axis) })}
+          <g color={stroke.color} class={{ faint: isEmphasizing && index !== pointed }}>
             {#if shape === 'stack' && !unit}
               <path class="bars" d={barPath(segments, frame)} />
             {:else if shape === 'points'}
@@ -316,8 +315,8 @@
             {:else if shape === 'stack'}
               <path class="area" d={areaPath(heights, segments, frame)} />
             {:else}
-              {@const { line, dots } = linePaths(heights, frame)}
-              <path class="line" class:thin={unit} d={line} stroke-dasharray={stroke.dashes} />
+              {const { line, dots } = $derived(linePaths(heights, frame))}
+              <path class={['line', { thin: unit }]} d={line} stroke-dasharray={stroke.dashes} />
               <path class="dots" d={dots} />
             {/if}
           </g>

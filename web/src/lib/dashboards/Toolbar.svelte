@@ -1,10 +1,10 @@
 <!-- Variables, time range and refresh of a dashboard. Every change goes to the URL. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
-  import { setParams } from '$lib/nav';
-  import { moveRange } from '$lib/search/url';
-  import { shortcuts } from '$lib/shortcuts.svelte';
-  import { Icon, Notice, TimeRangePicker } from '$lib/ui';
+  import { setParams } from '#lib/nav.ts';
+  import { moveRange } from '#lib/search/url.ts';
+  import { shortcuts } from '#lib/shortcuts.svelte.ts';
+  import { Icon, Notice, TimeRangePicker } from '#lib/ui/index.ts';
   import { dependentsOf } from './label-values';
   import { REFRESH_INTERVALS, type Panel } from './schema';
   import type { Binding } from './variables';

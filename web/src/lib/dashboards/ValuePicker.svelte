@@ -1,7 +1,7 @@
 <!-- Chooses any number of a variable's values. -->
 <script lang="ts">
-  import { truncate } from '$lib/search/row';
-  import { Checkbox, Icon, Popover } from '$lib/ui';
+  import { truncate } from '#lib/search/row.ts';
+  import { Checkbox, Icon, Popover } from '#lib/ui/index.ts';
 
   interface Props {
     title: string;

@@ -1,8 +1,8 @@
 <!-- The control of one variable: a list of a field's or label's values in the time range, or a text box. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { fetchValues } from '$lib/search/query';
-  import { truncate } from '$lib/search/row';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { fetchValues } from '#lib/search/query.ts';
+  import { truncate } from '#lib/search/row.ts';
   import { valuesOfLabel } from './label-values';
   import ValuePicker from './ValuePicker.svelte';
   import { scopeOf, type Binding, type Context } from './variables';

@@ -3,13 +3,13 @@
   import { untrack, type Snippet } from 'svelte';
   import { SvelteMap } from 'svelte/reactivity';
   import { page } from '$app/state';
-  import { setParams } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { describeRange } from '$lib/time-range';
-  import NoMetrics from '$lib/metrics/NoMetrics.svelte';
-  import Completeness from '$lib/search/Completeness.svelte';
-  import type { Envelope } from '$lib/search/query';
-  import { Card, Empty, Icon, Page, Text } from '$lib/ui';
+  import { setParams } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { describeRange } from '#lib/time-range.ts';
+  import NoMetrics from '#lib/metrics/NoMetrics.svelte';
+  import Completeness from '#lib/search/Completeness.svelte';
+  import type { Envelope } from '#lib/search/query.ts';
+  import { Card, Empty, Icon, Page, Text } from '#lib/ui/index.ts';
   import { setBoard } from './board';
   import { worstOf } from './completeness';
   import { watchIncidents } from './incidents';
@@ -64,7 +64,9 @@
   {/snippet}
   {#snippet status()}
     {#if isWall}
-      {@const chosen = view.context?.bindings.filter(({ hidden }) => !hidden).flatMap(({ values }) => values) ?? []}
+      {const chosen = $derived(
+        view.context?.bindings.filter(({ hidden }) => !hidden).flatMap(({ values }) => values) ?? [],
+      )}
       <span class="muted"><Text text={[describeRange(view.range), ...chosen].join(' · ')} /></span>
     {/if}
     {#if answers.size > 0}<Completeness answer={overall} />{/if}
@@ -92,7 +94,7 @@
   {:else if lacksMetrics}
     <Card flush><NoMetrics title="No {view.context?.bindings[0].name} has metrics in this time range" /></Card>
   {:else if view.context}
-    {@const context = view.context}
+    {const context = $derived(view.context)}
     <PanelGrid panels={dashboard.panels} {context}>
       {#snippet children(panel)}
         <PanelView

@@ -1,13 +1,13 @@
 <!-- Makes the link for a wall display. It holds a reader's token, which unlike a session does not end by itself. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { href, routePath } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { withNamedDays } from '$lib/time-input';
-  import { Checkbox, CodeBlock, Dialog, Field } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { href, routePath } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { withNamedDays } from '#lib/time-input.ts';
+  import { Checkbox, CodeBlock, Dialog, Field } from '#lib/ui/index.ts';
   import type { Dashboard } from './schema';
   import { newId } from './store';
 

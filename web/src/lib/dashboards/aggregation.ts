@@ -1,8 +1,8 @@
 // Reads what a VQL query aggregates: enough to draw its result, to filter by its rows, and to turn it into a rule.
-import { tokenizeWith, tokenize, type Rule } from '$lib/search/lexer';
-import type { Value } from '$lib/search/row';
-import { addCondition, equals, splitQuery, withPipe } from '$lib/search/vql';
-import { parseDuration } from '$lib/time-range';
+import { tokenizeWith, tokenize, type Rule } from '#lib/search/lexer.ts';
+import type { Value } from '#lib/search/row.ts';
+import { addCondition, equals, splitQuery, withPipe } from '#lib/search/vql.ts';
+import { parseDuration } from '#lib/time-range.ts';
 
 export interface Measure {
   /** Such as `count` or `avg`. Quantiles are written like `p99.9`. */

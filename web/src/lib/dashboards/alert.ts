@@ -1,6 +1,6 @@
 // What an alert made from a panel of metrics watches, and in which unit its threshold is read.
-import type { MetricSeries } from '$lib/metrics/load';
-import { expand } from '$lib/metrics/template';
+import type { MetricSeries } from '#lib/metrics/load.ts';
+import { expand } from '#lib/metrics/template.ts';
 import { areHistograms } from './heat-map';
 import type { MetricPanel } from './schema';
 import type { Unit } from './units';

@@ -1,6 +1,6 @@
 // Where "All time" begins, so that charts fit the data instead of starting in 1970.
-import { fetchLabelValues } from '$lib/metrics/api';
-import { oldestTime } from '$lib/search/query';
+import { fetchLabelValues } from '#lib/metrics/api.ts';
+import { oldestTime } from '#lib/search/query.ts';
 
 const HOUR = 3_600_000;
 const AGES = [1, 3, 12, 24, 72, 168, 720, 2160, 8760, 43_800].map((hours) => hours * HOUR);

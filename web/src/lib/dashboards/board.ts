@@ -1,6 +1,6 @@
 // What a dashboard tells all of its panels and charts.
 import { getContext, setContext } from 'svelte';
-import type { Incident } from '$lib/incidents/api';
+import type { Incident } from '#lib/incidents/api.ts';
 
 export interface Board {
   /** Nothing on a wall display leads to another page. */

@@ -1,5 +1,5 @@
 // The dashboards that ship with Vigil.
-import { packDashboards } from '$lib/packs/dashboards';
+import { packDashboards } from '#lib/packs/dashboards.ts';
 import { flows } from './flows';
 import { hosts } from './hosts';
 import type { Dashboard, EventPanel } from './schema';

@@ -1,6 +1,6 @@
 // Tests overrides, heat maps, and the way from a bar to its lines.
 import { expect, test } from 'vitest';
-import type { MetricSeries } from '$lib/metrics/load';
+import type { MetricSeries } from '#lib/metrics/load.ts';
 import { alertOf } from './alert';
 import { importDashboard } from './grafana';
 import { toHeatCells } from './heat-map';

@@ -1,5 +1,5 @@
 // The completeness of a page that shows several answers.
-import type { Envelope } from '$lib/search/query';
+import type { Envelope } from '#lib/search/query.ts';
 
 /** It is as complete, and as recent, as the worst of them. */
 export function worstOf(all: Envelope[]): Envelope {

@@ -1,7 +1,7 @@
 // Turns the series of a range query into the cells of a heat map.
-import type { Sample } from '$lib/metrics/api';
-import type { Grid, MetricAnswer, MetricSeries } from '$lib/metrics/load';
-import { hasHistograms, namesOf, numberOf } from '$lib/metrics/series';
+import type { Sample } from '#lib/metrics/api.ts';
+import type { Grid, MetricAnswer, MetricSeries } from '#lib/metrics/load.ts';
+import { hasHistograms, namesOf, numberOf } from '#lib/metrics/series.ts';
 import { roundValues } from './scale';
 
 export interface HeatCells {

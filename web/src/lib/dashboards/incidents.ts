@@ -1,6 +1,6 @@
 // The incidents that a dashboard's charts mark.
-import { resource } from '$lib/api/resource.svelte';
-import { listIncidents } from '$lib/incidents/api';
+import { resource } from '#lib/api/resource.svelte.ts';
+import { listIncidents } from '#lib/incidents/api.ts';
 import type { Context } from './variables';
 
 const MARKED_MAX = 1000;

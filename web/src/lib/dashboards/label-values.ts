@@ -1,7 +1,7 @@
 // The values of variables that come from a label of metrics or of log streams.
-import { fetchLabels, fetchLabelValues } from '$lib/metrics/api';
-import { fetchStreamLabels } from '$lib/metrics/loki';
-import { expand } from '$lib/metrics/template';
+import { fetchLabels, fetchLabelValues } from '#lib/metrics/api.ts';
+import { fetchStreamLabels } from '#lib/metrics/loki.ts';
+import { expand } from '#lib/metrics/template.ts';
 import { expandText, type Binding, type Context } from './variables';
 
 export const lacksValue = ({ required, values }: Binding) => required === true && values.length === 0;

@@ -1,10 +1,10 @@
 // Leads from the numbers of an aggregated result back to the events that they were computed from.
-import type { Period } from '$lib/metrics/api';
-import type { Scope } from '$lib/search/query';
-import { get, text, type Row } from '$lib/search/row';
-import { absoluteRange } from '$lib/search/url';
-import { addCondition, equals, fieldName, literal, withPipe } from '$lib/search/vql';
-import { parseDuration } from '$lib/time-range';
+import type { Period } from '#lib/metrics/api.ts';
+import type { Scope } from '#lib/search/query.ts';
+import { get, text, type Row } from '#lib/search/row.ts';
+import { absoluteRange } from '#lib/search/url.ts';
+import { addCondition, equals, fieldName, literal, withPipe } from '#lib/search/vql.ts';
+import { parseDuration } from '#lib/time-range.ts';
 import { aggregationOf, stagesOf, type Aggregation, type Key, type Measure } from './aggregation';
 
 /** One number of a result. */

@@ -1,7 +1,7 @@
 // Runs the VQL query of a chart, and works out what the columns of its result mean.
-import { runQuery, type Answer, type QueryRequest } from '$lib/search/query';
-import { get, text, type Row } from '$lib/search/row';
-import { fieldName, splitQuery, withPipe } from '$lib/search/vql';
+import { runQuery, type Answer, type QueryRequest } from '#lib/search/query.ts';
+import { get, text, type Row } from '#lib/search/row.ts';
+import { fieldName, splitQuery, withPipe } from '#lib/search/vql.ts';
 import { aggregationOf, stagesOf, unquoted, type Aggregation, type Measure } from './aggregation';
 import { panelTypes } from './panel-types';
 import type { EventPanel } from './schema';

@@ -1,5 +1,5 @@
 // Applies a panel's overrides to its series, numbers and columns.
-import type { Cell, SeriesTable } from '$lib/metrics/series';
+import type { Cell, SeriesTable } from '#lib/metrics/series.ts';
 import { formatValue, type Unit } from './units';
 
 export const AXES = ['left', 'right'] as const;

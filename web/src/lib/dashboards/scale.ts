@@ -1,6 +1,6 @@
 // Axis ticks and SVG paths for time-series charts.
-import { formatCompact, formatTime } from '$lib/format';
-import { zoneOffset } from '$lib/time-zone';
+import { formatCompact, formatTime } from '#lib/format.ts';
+import { zoneOffset } from '#lib/time-zone.ts';
 import type { Series } from './series';
 import { formatIn, multipleFor, type Unit } from './units';
 

@@ -1,5 +1,5 @@
 // The dashboard document and its validation. The node stores any JSON object with a title, so nothing is trusted.
-import { resolveTime } from '$lib/time-range';
+import { resolveTime } from '#lib/time-range.ts';
 import { AXES, compile, LINE_STYLES, type Override } from './overrides';
 import { COLOR_NAMES, isColor } from './strokes';
 import { UNIT_NAMES, type Unit } from './units';

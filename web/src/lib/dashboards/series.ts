@@ -1,5 +1,5 @@
 // Turns result rows into chart data. `stats` returns group keys as text and aggregates as numbers.
-import { columnsOf, get, text, type Row } from '$lib/search/row';
+import { columnsOf, get, text, type Row } from '#lib/search/row.ts';
 import type { Figure } from './lines';
 import type { Unit } from './units';
 

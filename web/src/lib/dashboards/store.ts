@@ -1,6 +1,6 @@
 // Dashboards as replicated documents on the node.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
 
 export type Listing = Api.DashboardSummary;
 export type Stored = Api.DashboardDetails;

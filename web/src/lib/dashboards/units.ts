@@ -1,5 +1,5 @@
 // The units of values, and how a value is written in each.
-import { formatNumber } from '$lib/format';
+import { formatNumber } from '#lib/format.ts';
 
 export const UNITS = {
   none: 'Number',

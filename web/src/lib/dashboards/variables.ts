@@ -1,8 +1,8 @@
 // Substitutes dashboard variables into queries. Values come from the URL and from events, so they are always quoted.
-import { tokenize, type Token } from '$lib/search/lexer';
-import { equals, quote } from '$lib/search/vql';
-import { parseDuration } from '$lib/time-range';
-import { bucketOffset } from '$lib/time-zone';
+import { tokenize, type Token } from '#lib/search/lexer.ts';
+import { equals, quote } from '#lib/search/vql.ts';
+import { parseDuration } from '#lib/time-range.ts';
+import { bucketOffset } from '#lib/time-zone.ts';
 import type { Variable } from './schema';
 
 export interface Binding extends Variable {

@@ -1,8 +1,8 @@
 // The state of a dashboard that lives in the URL: time range, variable values and refresh interval.
 import { page } from '$app/state';
-import { resource } from '$lib/api/resource.svelte';
-import { withoutNamedDays } from '$lib/time-input';
-import { parseDuration, resolveRange } from '$lib/time-range';
+import { resource } from '#lib/api/resource.svelte.ts';
+import { withoutNamedDays } from '#lib/time-input.ts';
+import { parseDuration, resolveRange } from '#lib/time-range.ts';
 import { startOfData } from './all-time';
 import { lacksValue, needsListing, withListedValues } from './label-values';
 import { classesOf, REFRESH_INTERVALS, type Dashboard, type Panel, type Variable } from './schema';

@@ -1,14 +1,14 @@
 <!-- Edits a document of any kind, with its conflicts, activation and history. -->
 <script lang="ts">
-  import { action, resource } from '$lib/api/resource.svelte';
-  import Remedy from '$lib/fleet/Remedy.svelte';
-  import { getSchema, saveWithSecrets } from '$lib/forms/api';
-  import DocumentFields from '$lib/forms/DocumentFields.svelte';
-  import { toYaml } from '$lib/forms/draft';
-  import { blank } from '$lib/forms/schema';
-  import { keepOnSignIn, navigate } from '$lib/nav';
-  import { forgetSecrets, pendingSecrets } from '$lib/secrets/typed';
-  import { Card, CodeBlock, confirm, ErrorMessage, Loaded, Notice, Time, toast } from '$lib/ui';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import Remedy from '#lib/fleet/Remedy.svelte';
+  import { getSchema, saveWithSecrets } from '#lib/forms/api.ts';
+  import DocumentFields from '#lib/forms/DocumentFields.svelte';
+  import { toYaml } from '#lib/forms/draft.ts';
+  import { blank } from '#lib/forms/schema.ts';
+  import { keepOnSignIn, navigate } from '#lib/nav.ts';
+  import { forgetSecrets, pendingSecrets } from '#lib/secrets/typed.ts';
+  import { Card, CodeBlock, confirm, ErrorMessage, Loaded, Notice, Time, toast } from '#lib/ui/index.ts';
   import { untrack, type Snippet } from 'svelte';
   import { mayWrite } from './access';
   import * as documents from './api';
@@ -170,7 +170,7 @@
               <button type="button" class="button primary" onclick={() => save(true)}>Save and activate</button>
             {/if}
             {#if !mustActivate}
-              <button type="button" class="button" class:primary={!kind.needs_activation} onclick={() => save(false)}>
+              <button type="button" class={['button', { primary: !kind.needs_activation }]} onclick={() => save(false)}>
                 Save
               </button>
             {/if}

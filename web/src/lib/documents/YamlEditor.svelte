@@ -1,11 +1,11 @@
 <!-- A document's YAML with line numbers. The node checks it while the user types; problems are marked at their line. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { capitalize, sentence } from '$lib/format';
-  import { debounced } from '$lib/incidents/debounced.svelte';
-  import { ErrorMessage, Status } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { capitalize, sentence } from '#lib/format.ts';
+  import { debounced } from '#lib/incidents/debounced.svelte.ts';
+  import { ErrorMessage, Status } from '#lib/ui/index.ts';
   import { validate, type Fault } from './api';
-  import InvisibleNote from '$lib/ui/InvisibleNote.svelte';
+  import InvisibleNote from '#lib/ui/InvisibleNote.svelte';
 
   interface Props {
     kind: string;
@@ -48,8 +48,10 @@
   <div class="lines" data-verbatim aria-hidden="true">
     {#each lines as text, index (index)}
       <div
-        class:error={errors.some(({ line }) => line === index + 1)}
-        class:warning={warnings.some(({ line }) => line === index + 1)}
+        class={{
+          error: errors.some(({ line }) => line === index + 1),
+          warning: warnings.some(({ line }) => line === index + 1),
+        }}
       >
         <span>{text}</span>
       </div>

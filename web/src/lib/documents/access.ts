@@ -1,5 +1,5 @@
 // Which kinds of document the user may read and change. The node enforces the same.
-import { session } from '$lib/session.svelte';
+import { session } from '#lib/session.svelte.ts';
 import type { Kind } from './api';
 
 function hasRole(role: string, { personal }: Kind): boolean {

@@ -1,6 +1,6 @@
 // Types and requests for documents of every kind.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
 
 export type Kind = Api.DocumentKind;
 export type Summary = Api.DocumentStatus;

@@ -1,7 +1,7 @@
 // Protects the unsaved text of a document. Call during component initialization.
 import { beforeNavigate } from '$app/navigation';
 import { page } from '$app/state';
-import { isPublicPage, keepOnSignIn } from '$lib/nav';
+import { isPublicPage, keepOnSignIn } from '#lib/nav.ts';
 
 const documentAt = (url: URL) => `${url.pathname} ${url.searchParams.get('id')} ${url.searchParams.has('new')}`;
 

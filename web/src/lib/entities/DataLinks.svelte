@@ -1,7 +1,7 @@
 <!-- Links to all logs, traces and metrics of a service or a host. -->
 <script lang="ts">
-  import { href } from '$lib/nav';
-  import type { TimeRange } from '$lib/time-range';
+  import { href } from '#lib/nav.ts';
+  import type { TimeRange } from '#lib/time-range.ts';
   import { machineVariables } from './panels';
   import { filterOf, type Profile } from './profile';
 
@@ -13,7 +13,7 @@
   <a class="button" href={href('/traces', { service: profile.name, ...range })}>All traces</a>
 {/if}
 {#if profile.machine}
-  {@const { host, node } = machineVariables(profile.machine)}
+  {const { host, node } = $derived(machineVariables(profile.machine))}
   <a class="button" href={href('/dashboards/builtin:hosts', { 'var-host': host, 'var-node': node, ...range })}>
     All metrics
   </a>

@@ -1,12 +1,12 @@
 <!-- What spans tell about a service: whom it calls, who calls it, and its operations. -->
 <script lang="ts">
-  import type { TimeRange } from '$lib/time-range';
-  import type { ServiceMap } from '$lib/traces/api';
-  import { rateFormat } from '$lib/traces/format';
-  import Gaps from '$lib/traces/Gaps.svelte';
-  import { callRows, operationRows } from '$lib/traces/request-rows';
-  import RequestTable from '$lib/traces/RequestTable.svelte';
-  import { Card } from '$lib/ui';
+  import type { TimeRange } from '#lib/time-range.ts';
+  import type { ServiceMap } from '#lib/traces/api.ts';
+  import { rateFormat } from '#lib/traces/format.ts';
+  import Gaps from '#lib/traces/Gaps.svelte';
+  import { callRows, operationRows } from '#lib/traces/request-rows.ts';
+  import RequestTable from '#lib/traces/RequestTable.svelte';
+  import { Card } from '#lib/ui/index.ts';
 
   let { name, map, range }: { name: string; map: ServiceMap; range: TimeRange } = $props();
 
@@ -27,7 +27,7 @@
 
 {#if tables.length > 0}<Gaps answer={map} />{/if}
 {#each tables as { label, titles, rows } (label)}
-  {@const busiestFirst = rows.toSorted((a, b) => b.calls - a.calls)}
+  {const busiestFirst = $derived(rows.toSorted((a, b) => b.calls - a.calls))}
   <Card title={label} flush>
     <RequestTable
       {label}

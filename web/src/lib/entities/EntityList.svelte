@@ -1,17 +1,17 @@
 <!-- The page that lists all services or all hosts. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import { worstOf } from '$lib/dashboards/completeness';
-  import Toolbar from '$lib/dashboards/Toolbar.svelte';
-  import { createView, delayRefresh } from '$lib/dashboards/view.svelte';
-  import { capitalize, plural } from '$lib/format';
-  import FilterBar from '$lib/incidents/FilterBar.svelte';
-  import FilterField from '$lib/incidents/FilterField.svelte';
-  import { href } from '$lib/nav';
-  import Completeness from '$lib/search/Completeness.svelte';
-  import { session } from '$lib/session.svelte';
-  import { Card, Empty, Loaded, Page } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { worstOf } from '#lib/dashboards/completeness.ts';
+  import Toolbar from '#lib/dashboards/Toolbar.svelte';
+  import { createView, delayRefresh } from '#lib/dashboards/view.svelte.ts';
+  import { capitalize, plural } from '#lib/format.ts';
+  import FilterBar from '#lib/incidents/FilterBar.svelte';
+  import FilterField from '#lib/incidents/FilterField.svelte';
+  import { href } from '#lib/nav.ts';
+  import Completeness from '#lib/search/Completeness.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Empty, Loaded, Page } from '#lib/ui/index.ts';
   import { listEntities } from './api';
   import EntityTable from './EntityTable.svelte';
   import type { EntityKind } from './paths';

@@ -2,23 +2,23 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { SvelteMap } from 'svelte/reactivity';
-  import { resource } from '$lib/api/resource.svelte';
-  import { listAssets } from '$lib/assets/api';
-  import { setBoard } from '$lib/dashboards/board';
-  import { worstOf } from '$lib/dashboards/completeness';
-  import PanelGrid from '$lib/dashboards/PanelGrid.svelte';
-  import PanelView from '$lib/dashboards/PanelView.svelte';
-  import type { Panel } from '$lib/dashboards/schema';
-  import Toolbar from '$lib/dashboards/Toolbar.svelte';
-  import type { Context } from '$lib/dashboards/variables';
-  import { createView, delayRefresh } from '$lib/dashboards/view.svelte';
-  import { capitalize } from '$lib/format';
-  import { href } from '$lib/nav';
-  import Completeness from '$lib/search/Completeness.svelte';
-  import type { Envelope } from '$lib/search/query';
-  import { session } from '$lib/session.svelte';
-  import { fetchServiceMap } from '$lib/traces/api';
-  import { Card, Empty, ErrorMessage, Loaded, Page } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { listAssets } from '#lib/assets/api.ts';
+  import { setBoard } from '#lib/dashboards/board.ts';
+  import { worstOf } from '#lib/dashboards/completeness.ts';
+  import PanelGrid from '#lib/dashboards/PanelGrid.svelte';
+  import PanelView from '#lib/dashboards/PanelView.svelte';
+  import type { Panel } from '#lib/dashboards/schema.ts';
+  import Toolbar from '#lib/dashboards/Toolbar.svelte';
+  import type { Context } from '#lib/dashboards/variables.ts';
+  import { createView, delayRefresh } from '#lib/dashboards/view.svelte.ts';
+  import { capitalize } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import Completeness from '#lib/search/Completeness.svelte';
+  import type { Envelope } from '#lib/search/query.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { fetchServiceMap } from '#lib/traces/api.ts';
+  import { Card, Empty, ErrorMessage, Loaded, Page } from '#lib/ui/index.ts';
   import { readableData } from './api';
   import DataLinks from './DataLinks.svelte';
   import Dependencies from './Dependencies.svelte';
@@ -109,7 +109,7 @@
   {/if}
   <Loaded resource={profile}>
     {#if profile.data && view.context}
-      {@const { hasLogs, related } = profile.data}
+      {const { hasLogs, related } = $derived(profile.data)}
       {#if leading.length === 0 && related.length === 0 && !isCalled}
         <Card flush>
           <Empty title="No data from this {kind} in this time range">

@@ -1,11 +1,11 @@
 <!-- Services or hosts with what they sent. Each number leads to its lines or spans. -->
 <script lang="ts">
-  import { capitalize, formatNumber } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { truncate } from '$lib/search/row';
-  import { equals } from '$lib/search/vql';
-  import type { TimeRange } from '$lib/time-range';
-  import { Table, Text } from '$lib/ui';
+  import { capitalize, formatNumber } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { truncate } from '#lib/search/row.ts';
+  import { equals } from '#lib/search/vql.ts';
+  import type { TimeRange } from '#lib/time-range.ts';
+  import { Table, Text } from '#lib/ui/index.ts';
   import { FAILED, type Counts, type Entity } from './api';
   import { entityPath, type EntityKind } from './paths';
 
@@ -32,7 +32,7 @@
 </script>
 
 {#snippet cells(name: string, data: keyof typeof FAILED, counts?: Counts)}
-  {@const q = `${within} ${equals(kind, name)}`.trim()}
+  {const q = $derived(`${within} ${equals(kind, name)}`.trim())}
   <td>
     {#if counts}<a href={href('/search', { q, class: data, ...range })}>{formatNumber(counts.total)}</a>{:else}–{/if}
   </td>

@@ -1,16 +1,16 @@
 <!-- The errors in the logs of a service or a host, grouped by the pattern of their message. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { delayRefresh } from '$lib/dashboards/view.svelte';
-  import { formatNumber } from '$lib/format';
-  import type { Period } from '$lib/metrics/api';
-  import { href } from '$lib/nav';
-  import Completeness from '$lib/search/Completeness.svelte';
-  import { loadPatterns, selectPattern } from '$lib/search/patterns';
-  import { truncate } from '$lib/search/row';
-  import { absoluteRange } from '$lib/search/url';
-  import { Card, Empty, Loaded, Table, Text } from '$lib/ui';
-  import Sparkline from '$lib/ui/Sparkline.svelte';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { delayRefresh } from '#lib/dashboards/view.svelte.ts';
+  import { formatNumber } from '#lib/format.ts';
+  import type { Period } from '#lib/metrics/api.ts';
+  import { href } from '#lib/nav.ts';
+  import Completeness from '#lib/search/Completeness.svelte';
+  import { loadPatterns, selectPattern } from '#lib/search/patterns.ts';
+  import { truncate } from '#lib/search/row.ts';
+  import { absoluteRange } from '#lib/search/url.ts';
+  import { Card, Empty, Loaded, Table, Text } from '#lib/ui/index.ts';
+  import Sparkline from '#lib/ui/Sparkline.svelte';
   import { FAILED } from './api';
 
   let { filter, period }: { filter: string; period: Period } = $props();

@@ -1,10 +1,10 @@
 <!-- The incidents of a service or a host, each on a line. -->
 <script lang="ts">
-  import { incidentPath, type Incident } from '$lib/incidents/api';
-  import IncidentSeverity from '$lib/incidents/IncidentSeverity.svelte';
-  import { describeState } from '$lib/incidents/labels';
-  import { href } from '$lib/nav';
-  import { Text, Time } from '$lib/ui';
+  import { incidentPath, type Incident } from '#lib/incidents/api.ts';
+  import IncidentSeverity from '#lib/incidents/IncidentSeverity.svelte';
+  import { describeState } from '#lib/incidents/labels.ts';
+  import { href } from '#lib/nav.ts';
+  import { Text, Time } from '#lib/ui/index.ts';
 
   let { incidents, isPartial }: { incidents: Incident[]; isPartial?: boolean } = $props();
 

@@ -1,10 +1,10 @@
 <!-- The service and the host of an event, as links to their pages around the time of the event. -->
 <script lang="ts">
-  import { href } from '$lib/nav';
-  import { cellOf } from '$lib/search/common';
-  import { text, truncate, type Row } from '$lib/search/row';
-  import { HALF_HOUR_MS, hourAround } from '$lib/search/url';
-  import { Text } from '$lib/ui';
+  import { href } from '#lib/nav.ts';
+  import { cellOf } from '#lib/search/common.ts';
+  import { text, truncate, type Row } from '#lib/search/row.ts';
+  import { HALF_HOUR_MS, hourAround } from '#lib/search/url.ts';
+  import { Text } from '#lib/ui/index.ts';
   import { entityPath, type EntityKind } from './paths';
 
   interface Props {
@@ -21,7 +21,7 @@
 </script>
 
 {#each kinds.filter((kind) => cellOf(row, kind).text) as kind, index (kind)}
-  {@const name = cellOf(row, kind).text}
+  {const name = $derived(cellOf(row, kind).text)}
   {index ? ' on ' : ''}<a
     class="origin-link"
     href={href(entityPath(kind, name), range)}

@@ -1,12 +1,12 @@
 <!-- The owner of a service or a host, from the inventory of assets. -->
 <script lang="ts">
-  import type { Resource } from '$lib/api/resource.svelte';
-  import type { AssetList } from '$lib/api/types';
-  import { assetHref, type Asset } from '$lib/assets/api';
-  import AssetDialog from '$lib/assets/AssetDialog.svelte';
-  import AssetOwner from '$lib/assets/AssetOwner.svelte';
-  import { session } from '$lib/session.svelte';
-  import { Card, Loaded, Text } from '$lib/ui';
+  import type { Resource } from '#lib/api/resource.svelte.ts';
+  import type { AssetList } from '#lib/api/types.ts';
+  import { assetHref, type Asset } from '#lib/assets/api.ts';
+  import AssetDialog from '#lib/assets/AssetDialog.svelte';
+  import AssetOwner from '#lib/assets/AssetOwner.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Loaded, Text } from '#lib/ui/index.ts';
   import type { Subject } from './profile';
 
   let { subject, asset, lookup }: { subject: Subject; asset?: Asset; lookup: Resource<AssetList | undefined> } =

@@ -1,11 +1,11 @@
 // Finds services and hosts in logs, spans and metrics. Nothing has to be registered.
-import { toApiError } from '$lib/api';
-import { fetchLabelValues, post, type Labels, type Period } from '$lib/metrics/api';
-import { envelopeOf } from '$lib/metrics/warnings';
-import { runQuery, type Envelope } from '$lib/search/query';
-import { text } from '$lib/search/row';
-import { absoluteRange } from '$lib/search/url';
-import { session } from '$lib/session.svelte';
+import { toApiError } from '#lib/api/index.ts';
+import { fetchLabelValues, post, type Labels, type Period } from '#lib/metrics/api.ts';
+import { envelopeOf } from '#lib/metrics/warnings.ts';
+import { runQuery, type Envelope } from '#lib/search/query.ts';
+import { text } from '#lib/search/row.ts';
+import { absoluteRange } from '#lib/search/url.ts';
+import { session } from '#lib/session.svelte.ts';
 import type { EntityKind } from './paths';
 import { hostOf, withoutNamespace } from './targets';
 

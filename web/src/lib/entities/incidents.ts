@@ -1,11 +1,11 @@
 // The incidents that are about a service or a host.
-import { api, toApiError } from '$lib/api';
-import type { Asset } from '$lib/assets/api';
-import { getIncident, listIncidents, UNRESOLVED, type Incident } from '$lib/incidents/api';
-import type { Period } from '$lib/metrics/api';
-import { cellOf, storedNames } from '$lib/search/common';
-import { eventPath } from '$lib/search/query';
-import type { Row } from '$lib/search/row';
+import { api, toApiError } from '#lib/api/index.ts';
+import type { Asset } from '#lib/assets/api.ts';
+import { getIncident, listIncidents, UNRESOLVED, type Incident } from '#lib/incidents/api.ts';
+import type { Period } from '#lib/metrics/api.ts';
+import { cellOf, storedNames } from '#lib/search/common.ts';
+import { eventPath } from '#lib/search/query.ts';
+import type { Row } from '#lib/search/row.ts';
 import type { EntityKind } from './paths';
 import type { Subject } from './profile';
 import { hostOf, withoutNamespace } from './targets';

@@ -1,11 +1,11 @@
 // The charts of a service or a host, chosen by the data that it has.
-import { hosts } from '$lib/dashboards/hosts';
-import type { EventPanel, MetricPanel, Panel } from '$lib/dashboards/schema';
-import type { Unit } from '$lib/dashboards/units';
-import type { Labels } from '$lib/metrics/api';
-import { guessUnit, quote } from '$lib/metrics/promql';
-import { FIGURES, firstRecipe, queryOf, type Catalog } from '$lib/metrics/recipe';
-import { expand } from '$lib/metrics/template';
+import { hosts } from '#lib/dashboards/hosts.ts';
+import type { EventPanel, MetricPanel, Panel } from '#lib/dashboards/schema.ts';
+import type { Unit } from '#lib/dashboards/units.ts';
+import type { Labels } from '#lib/metrics/api.ts';
+import { guessUnit, quote } from '#lib/metrics/promql.ts';
+import { FIGURES, firstRecipe, queryOf, type Catalog } from '#lib/metrics/recipe.ts';
+import { expand } from '#lib/metrics/template.ts';
 import { FAILED } from './api';
 import { filterOf, type Profile } from './profile';
 

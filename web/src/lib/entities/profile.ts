@@ -1,8 +1,8 @@
 // Finds out which data a service or a host has in a period. Its page shows only what there is.
-import type { Labels, Period } from '$lib/metrics/api';
-import { escapeRegex, quote } from '$lib/metrics/promql';
-import type { Envelope } from '$lib/search/query';
-import { equals } from '$lib/search/vql';
+import type { Labels, Period } from '#lib/metrics/api.ts';
+import { escapeRegex, quote } from '#lib/metrics/promql.ts';
+import type { Envelope } from '#lib/search/query.ts';
+import { equals } from '#lib/search/vql.ts';
 import { countBy, fetchTargets, fetchValuesOf, mergeEntities, type Entity } from './api';
 import type { EntityKind } from './paths';
 import { hostOf, withoutNamespace } from './targets';

@@ -1,5 +1,5 @@
 // Which host and which service a series of metrics belongs to.
-import type { Labels } from '$lib/metrics/api';
+import type { Labels } from '#lib/metrics/api.ts';
 
 const LOOPBACK = /^(?:localhost|127\.0\.0\.1|::1)$/;
 

@@ -1,7 +1,7 @@
 <!-- What one address, user or host of a security incident did, and where it appears. -->
 <script lang="ts">
-  import type { Activity } from '$lib/api/types';
-  import Disclosure from '$lib/incidents/Disclosure.svelte';
+  import type { Activity } from '#lib/api/types.ts';
+  import Disclosure from '#lib/incidents/Disclosure.svelte';
   import Claims from './Claims.svelte';
 
   let { activity, open }: { activity: Activity; open: boolean } = $props();

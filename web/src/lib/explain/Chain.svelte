@@ -1,8 +1,8 @@
 <!-- The way from a cause to its symptom: a list that is drawn as boxes and arrows. -->
 <script lang="ts">
-  import type { ChainStep } from '$lib/api/types';
-  import { href } from '$lib/nav';
-  import { Text } from '$lib/ui';
+  import type { ChainStep } from '#lib/api/types.ts';
+  import { href } from '#lib/nav.ts';
+  import { Text } from '#lib/ui/index.ts';
 
   let { steps }: { steps: ChainStep[] } = $props();
 
@@ -11,9 +11,9 @@
 </script>
 
 <div class="chain">
-  <ol aria-label="From cause to symptom" class:short={steps.length <= ROW_STEPS_MAX}>
+  <ol aria-label="From cause to symptom" class={{ short: steps.length <= ROW_STEPS_MAX }}>
     {#each steps as { name, state, connection, link }, index (index)}
-      {@const isLast = index === steps.length - 1}
+      {const isLast = $derived(index === steps.length - 1)}
       <li>
         <svelte:element this={link ? 'a' : 'div'} class="step" href={link ? href(`/${link}`) : undefined}>
           {#if index === 0 || isLast}<small>{index === 0 ? 'Probable cause' : 'Symptom'}</small>{/if}

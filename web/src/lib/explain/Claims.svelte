@@ -1,9 +1,9 @@
 <!-- Sentences, each with a link to the data behind it. -->
 <script lang="ts">
-  import type { Claim } from '$lib/api/types';
-  import { formatTimesIn } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { Text } from '$lib/ui';
+  import type { Claim } from '#lib/api/types.ts';
+  import { formatTimesIn } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { Text } from '#lib/ui/index.ts';
 
   let { claims, label }: { claims: Claim[]; label: string } = $props();
 

@@ -1,12 +1,12 @@
 <!-- The probable cause of an incident, a query's events or a time range, or the activity in a security incident. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import type { CauseAnalysis, Claim, SimilarIncident, Suspect } from '$lib/api/types';
-  import ModelSummary from '$lib/assistant/ModelSummary.svelte';
-  import { formatZoned, plural } from '$lib/format';
-  import Disclosure from '$lib/incidents/Disclosure.svelte';
-  import { Card, Loaded, Notice, Text, Time } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type { CauseAnalysis, Claim, SimilarIncident, Suspect } from '#lib/api/types.ts';
+  import ModelSummary from '#lib/assistant/ModelSummary.svelte';
+  import { formatZoned, plural } from '#lib/format.ts';
+  import Disclosure from '#lib/incidents/Disclosure.svelte';
+  import { Card, Loaded, Notice, Text, Time } from '#lib/ui/index.ts';
   import ActivityView from './ActivityView.svelte';
   import Chain from './Chain.svelte';
   import Claims from './Claims.svelte';
@@ -54,9 +54,9 @@
   <Loaded resource={analysis}>
     {#snippet children(found)}
       {#if !analysis.outdated}
-        {@const isUnclear = found.verdict === 'unclear'}
-        {@const signIns = found.activity.flatMap(({ sign_in }) => sign_in ?? [])}
-        {@const summary = found.summary.filter(({ text }) => signIns.every((signIn) => signIn.text !== text))}
+        {const isUnclear = $derived(found.verdict === 'unclear')}
+        {const signIns = $derived(found.activity.flatMap(({ sign_in }) => sign_in ?? []))}
+        {const summary = $derived(found.summary.filter(({ text }) => signIns.every((signIn) => signIn.text !== text)))}
         {#if !found.complete}
           <Notice tone="warn">
             Some data could not be read, so {found.verdict === 'activity' ? 'some activity' : 'the cause'} may be missing.
@@ -70,9 +70,9 @@
             <ActivityView {activity} open={index === 0} />
           {/each}
           {#each found.suspects as suspect, index (index)}
-            {@const name = `${index + 1}: ${nameOf(suspect)}`}
-            {@const confidence = Math.round(suspect.confidence * 100)}
-            {@const label = found.verdict === 'cause' ? `Suspect ${name} (${confidence}%)` : `Lead ${name}`}
+            {const name = $derived(`${index + 1}: ${nameOf(suspect)}`)}
+            {const confidence = $derived(Math.round(suspect.confidence * 100))}
+            {const label = $derived(found.verdict === 'cause' ? `Suspect ${name} (${confidence}%)` : `Lead ${name}`)}
             {@render section(label, claimsOf(suspect.findings), isUnclear)}
           {/each}
           {@render section('Also changed', claimsOf(found.other_findings), isUnclear && !found.suspects.length)}

@@ -1,11 +1,11 @@
 <!-- Lines that only a node's own file can hold, with the file of each node and, live, whether it has them. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import type { FleetFiles } from '$lib/api/types';
-  import { session } from '$lib/session.svelte';
-  import { RELOAD_MS } from '$lib/settings/status';
-  import { CodeBlock, ErrorMessage, Status, Text } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type { FleetFiles } from '#lib/api/types.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { RELOAD_MS } from '#lib/settings/status.ts';
+  import { CodeBlock, ErrorMessage, Status, Text } from '#lib/ui/index.ts';
   import { untrack } from 'svelte';
   import { concerned } from './file-changes';
   import { fileAppearance } from './fleet';
@@ -54,7 +54,7 @@
   {#if shown.length && !files.error}
     <ul aria-label="Nodes that need {setting}" aria-live="polite">
       {#each shown as file (file.node)}
-        {@const { tone, label } = fileAppearance(file.state)}
+        {const { tone, label } = $derived(fileAppearance(file.state))}
         <li>
           <strong><Text text={file.name} /></strong>
           {#if file.path}<code><Text text={file.path} /></code>{/if}

@@ -1,6 +1,6 @@
 <!-- Opens a dialog with a change of the nodes' own files. The nodes are asked only while it is open. -->
 <script lang="ts">
-  import { Dialog } from '$lib/ui';
+  import { Dialog } from '#lib/ui/index.ts';
   import type { ComponentProps, Snippet } from 'svelte';
   import FileChange from './FileChange.svelte';
 

@@ -1,11 +1,11 @@
 <!-- Each member's role, release and health, the fleet settings that it runs, and how it differs from them. -->
 <script lang="ts">
-  import { shortVersion } from '$lib/documents/api';
-  import { plural } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { isUnreachable, type Peer } from '$lib/sites/peers';
-  import { readable } from '$lib/sites/text';
-  import { Card, Loaded, Status, Table, Text } from '$lib/ui';
+  import { shortVersion } from '#lib/documents/api.ts';
+  import { plural } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { isUnreachable, type Peer } from '#lib/sites/peers.ts';
+  import { readable } from '#lib/sites/text.ts';
+  import { Card, Loaded, Status, Table, Text } from '#lib/ui/index.ts';
   import { answers, FLEET_PAGE, healthAppearance, watchFleet } from './fleet';
 
   let { peers }: { peers: Peer[] } = $props();
@@ -27,7 +27,7 @@
         hasDetail={(node) => node.problems.length + node.drift.length > 0}
       >
         {#snippet row(node)}
-          {@const health = healthAppearance(node.health)}
+          {const health = $derived(healthAppearance(node.health))}
           <th scope="row">
             <span class="row">
               <Text text={node.name} />

@@ -1,8 +1,8 @@
 <!-- Shows what the formats and the pipeline of an unsaved fleet setting make of sample lines. -->
 <script lang="ts">
-  import type * as Api from '$lib/api/types';
-  import { plural } from '$lib/format';
-  import { Card, ErrorMessage, Field, Notice, Status, Table } from '$lib/ui';
+  import type * as Api from '#lib/api/types.ts';
+  import { plural } from '#lib/format.ts';
+  import { Card, ErrorMessage, Field, Notice, Status, Table } from '#lib/ui/index.ts';
   import { trial } from './trial.svelte';
 
   let { text }: { text: string } = $props();
@@ -45,7 +45,7 @@
   </form>
   <ErrorMessage error={preview.send.error} />
   {#if preview.result}
-    {@const { nodes, events, rejected, more } = preview.result}
+    {const { nodes, events, rejected, more } = $derived(preview.result)}
     <Notice tone={nodes.length ? 'info' : 'warn'}>
       This setting applies to {nodes.join(', ') || 'no node'}. What a node's own file or another setting overrides is
       not shown.

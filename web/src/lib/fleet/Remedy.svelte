@@ -1,7 +1,7 @@
 <!-- If a change of a node's own file solves a problem that the node reports, shows that change. -->
 <script lang="ts">
-  import { session } from '$lib/session.svelte';
-  import { Notice, Text } from '$lib/ui';
+  import { session } from '#lib/session.svelte.ts';
+  import { Notice, Text } from '#lib/ui/index.ts';
   import { changeFor } from './file-changes';
   import FileChange from './FileChange.svelte';
 

@@ -1,13 +1,13 @@
 <!-- Shows what a node would delete under the retention rules of an unsaved fleet setting. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { formatBytes, plural } from '$lib/format';
-  import { debounced } from '$lib/incidents/debounced.svelte';
-  import RetentionTable from '$lib/sites/RetentionTable.svelte';
-  import { readable } from '$lib/sites/text';
-  import { Card, ErrorMessage, Field, Notice } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { formatBytes, plural } from '#lib/format.ts';
+  import { debounced } from '#lib/incidents/debounced.svelte.ts';
+  import RetentionTable from '#lib/sites/RetentionTable.svelte';
+  import { readable } from '#lib/sites/text.ts';
+  import { Card, ErrorMessage, Field, Notice } from '#lib/ui/index.ts';
   import { trial } from './trial.svelte';
 
   let { id, text, sites }: { id: string; text: string; sites: string[] } = $props();
@@ -43,8 +43,8 @@
   </form>
   <ErrorMessage error={dryRun.send.error} />
   {#if dryRun.result}
-    {@const { classes, problem } = dryRun.result}
-    {@const due = classes.filter((rule) => rule.next.records > 0)}
+    {const { classes, problem } = $derived(dryRun.result)}
+    {const due = $derived(classes.filter((rule) => rule.next.records > 0))}
     <Notice tone={due.length ? 'warn' : 'info'}>
       {node} would delete {due.map(describeDue).join(', ') || 'nothing'} now.
     </Notice>

@@ -1,12 +1,12 @@
 <!-- How far the active version of a fleet setting has spread, and the buttons to take it back or try it again. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { shortVersion } from '$lib/documents/api';
-  import { plural } from '$lib/format';
-  import { session } from '$lib/session.svelte';
-  import { readable } from '$lib/sites/text';
-  import { Card, confirm, ErrorMessage, Status, Table, Text, Time, toast } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { shortVersion } from '#lib/documents/api.ts';
+  import { plural } from '#lib/format.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { readable } from '#lib/sites/text.ts';
+  import { Card, confirm, ErrorMessage, Status, Table, Text, Time, toast } from '#lib/ui/index.ts';
   import { changeRollout, rolloutAppearance } from './fleet';
   import RolloutProblem from './RolloutProblem.svelte';
 
@@ -65,7 +65,7 @@
       hasDetail={(node) => remarks(node).length > 0}
     >
       {#snippet row(node)}
-        {@const running = settingsOf(node)?.version}
+        {const running = $derived(settingsOf(node)?.version)}
         <th scope="row">
           <Text text={node.name} />
           {#if node.name === rollout.first}<span class="badge">tries first</span>{/if}

@@ -1,11 +1,11 @@
 <!-- Why a rollout has failed, and the way out. Once the nodes' files allow it, it is tried again. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import type { FleetRollout } from '$lib/api/types';
-  import { shortVersion } from '$lib/documents/api';
-  import { session } from '$lib/session.svelte';
-  import { readable } from '$lib/sites/text';
-  import { ErrorMessage, Notice, Text, toast } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type { FleetRollout } from '#lib/api/types.ts';
+  import { shortVersion } from '#lib/documents/api.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { readable } from '#lib/sites/text.ts';
+  import { ErrorMessage, Notice, Text, toast } from '#lib/ui/index.ts';
   import { changeRollout, hasFailedTrial, rolloutAppearance } from './fleet';
   import Remedy from './Remedy.svelte';
 

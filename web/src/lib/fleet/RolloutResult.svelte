@@ -1,8 +1,8 @@
 <!-- What has become of fleet settings that were just saved, since a node may still refuse them. -->
 <script lang="ts">
-  import { plural } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { ErrorMessage, Notice, Status, Text } from '$lib/ui';
+  import { plural } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { ErrorMessage, Notice, Status, Text } from '#lib/ui/index.ts';
   import { FLEET_PAGE, rolloutAppearance, watchFleet } from './fleet';
   import RolloutProblem from './RolloutProblem.svelte';
 
@@ -14,7 +14,7 @@
 
 <ErrorMessage error={fleet.error} />
 {#if rollout}
-  {@const { tone, label } = rolloutAppearance(rollout.state)}
+  {const { tone, label } = $derived(rolloutAppearance(rollout.state))}
   <p class="row" role="status">
     <Status {tone}>{label}</Status>
     <span>
@@ -23,7 +23,7 @@
     </span>
   </p>
   {#each fleet.data?.nodes ?? [] as { node, name, settings } (node)}
-    {@const overridden = settings.find((each) => each.id === id)?.overridden.join(', ')}
+    {const overridden = $derived(settings.find((each) => each.id === id)?.overridden.join(', '))}
     {#if overridden}
       <Notice tone="warn"><Text text="The settings file of {name} overrides {overridden}." /></Notice>
     {/if}

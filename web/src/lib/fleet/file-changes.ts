@@ -1,7 +1,7 @@
 // Finds the change of a node's own file that lifts a refusal.
 //
 // Refusals are recognized by their wording, because they come from the log, where members of any release write them.
-import type { FleetFile } from '$lib/api/types';
+import type { FleetFile } from '#lib/api/types.ts';
 
 export type Change = { why: string; lines: string; setting: string; contains?: string };
 

@@ -1,8 +1,8 @@
 // The state of the fleet as the API reports it, and how it is presented.
-import { api } from '$lib/api';
-import { resource, type Resource } from '$lib/api/resource.svelte';
-import type * as Api from '$lib/api/types';
-import type { Tone } from '$lib/ui';
+import { api } from '#lib/api/index.ts';
+import { resource, type Resource } from '#lib/api/resource.svelte.ts';
+import type * as Api from '#lib/api/types.ts';
+import type { Tone } from '#lib/ui/index.ts';
 
 export const FLEET_PAGE = '/settings/fleet';
 

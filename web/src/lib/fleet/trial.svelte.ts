@@ -1,6 +1,6 @@
 // A request that tries an unsaved text.
-import { api } from '$lib/api';
-import { action } from '$lib/api/resource.svelte';
+import { api } from '#lib/api/index.ts';
+import { action } from '#lib/api/resource.svelte.ts';
 
 /** The result disappears when the request changes, so that nobody takes it for that of the text in the editor. */
 export function trial<Result>(path: string, request: () => object) {

@@ -1,14 +1,14 @@
 <!-- The content of a document, as a form or as YAML. The node checks it while the user types. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { validate } from '$lib/documents/api';
-  import YamlEditor from '$lib/documents/YamlEditor.svelte';
-  import { changeFor } from '$lib/fleet/file-changes';
-  import Remedy from '$lib/fleet/Remedy.svelte';
-  import { debounced } from '$lib/incidents/debounced.svelte';
-  import { forgetSecrets, isAboutPendingSecret } from '$lib/secrets/typed';
-  import { readable } from '$lib/sites/text';
-  import { Notice, Tabs, Text } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { validate } from '#lib/documents/api.ts';
+  import YamlEditor from '#lib/documents/YamlEditor.svelte';
+  import { changeFor } from '#lib/fleet/file-changes.ts';
+  import Remedy from '#lib/fleet/Remedy.svelte';
+  import { debounced } from '#lib/incidents/debounced.svelte.ts';
+  import { forgetSecrets, isAboutPendingSecret } from '#lib/secrets/typed.ts';
+  import { readable } from '#lib/sites/text.ts';
+  import { Notice, Tabs, Text } from '#lib/ui/index.ts';
   import { onDestroy, untrack, type Snippet } from 'svelte';
   import { Draft } from './draft';
   import type { Schema } from './schema';

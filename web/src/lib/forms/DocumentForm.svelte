@@ -1,12 +1,12 @@
 <!-- Creates or edits a document of any kind, and puts it in force. -->
 <script lang="ts">
-  import { action, resource } from '$lib/api/resource.svelte';
-  import { mayWrite } from '$lib/documents/access';
-  import { getDocument, listDocuments, listKinds } from '$lib/documents/api';
-  import { guardUnsaved, restoredDraft } from '$lib/documents/unsaved';
-  import Remedy from '$lib/fleet/Remedy.svelte';
-  import { keepOnSignIn } from '$lib/nav';
-  import { Card, confirm, ErrorMessage, Field, Loaded, Notice, toast } from '$lib/ui';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import { mayWrite } from '#lib/documents/access.ts';
+  import { getDocument, listDocuments, listKinds } from '#lib/documents/api.ts';
+  import { guardUnsaved, restoredDraft } from '#lib/documents/unsaved.ts';
+  import Remedy from '#lib/fleet/Remedy.svelte';
+  import { keepOnSignIn } from '#lib/nav.ts';
+  import { Card, confirm, ErrorMessage, Field, Loaded, Notice, toast } from '#lib/ui/index.ts';
   import { untrack, type Snippet } from 'svelte';
   import { getSchema, saveWithSecrets } from './api';
   import DocumentFields from './DocumentFields.svelte';
@@ -177,7 +177,7 @@
   {#if description && !mayWrite(description)}
     <Notice>Your role cannot change this. Ask an administrator for access.</Notice>
   {:else if heading}
-    <div class="cards" class:alone={!below}>
+    <div class={['cards', { alone: !below }]}>
       <Card title={heading}>{@render form()}</Card>
       {#if below}<div class="stack">{@render below(text)}</div>{/if}
     </div>

@@ -1,7 +1,7 @@
 <!-- Opens the form for one task of fleet settings. Its code is loaded only then. -->
 <script lang="ts">
-  import { session } from '$lib/session.svelte';
-  import { Dialog, ErrorMessage } from '$lib/ui';
+  import { session } from '#lib/session.svelte.ts';
+  import { Dialog, ErrorMessage } from '#lib/ui/index.ts';
 
   const LABELS = { source: 'Add source', target: 'Add target', retention: 'Change retention' };
 

@@ -1,10 +1,10 @@
 <!-- Saves one section as a fleet setting, and then shows whether the nodes run it. -->
 <script lang="ts">
-  import { FLEET_PAGE } from '$lib/fleet/fleet';
-  import RetentionDryRun from '$lib/fleet/RetentionDryRun.svelte';
-  import RolloutResult from '$lib/fleet/RolloutResult.svelte';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
+  import { FLEET_PAGE } from '#lib/fleet/fleet.ts';
+  import RetentionDryRun from '#lib/fleet/RetentionDryRun.svelte';
+  import RolloutResult from '#lib/fleet/RolloutResult.svelte';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
   import DocumentForm from './DocumentForm.svelte';
   import { pathOf, toYaml, type Draft, type Written } from './draft';
 

@@ -1,6 +1,6 @@
 <!-- Fields that belong together, with their heading, help and error. -->
 <script lang="ts">
-  import { Text } from '$lib/ui';
+  import { Text } from '#lib/ui/index.ts';
   import type { Snippet } from 'svelte';
 
   interface Props {
@@ -14,7 +14,7 @@
   let { label, hint, error, boxed = false, actions, children }: Props = $props();
 </script>
 
-<div class="stack group" class:boxed role={label ? 'group' : undefined} aria-label={label || undefined}>
+<div class={['stack group', { boxed }]} role={label ? 'group' : undefined} aria-label={label || undefined}>
   {#if label || hint || error}
     <div class="head">
       <div class="words">

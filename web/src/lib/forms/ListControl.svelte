@@ -1,6 +1,6 @@
 <!-- Edits a list whose items have fields of their own, such as steps. -->
 <script lang="ts">
-  import { announce, Icon } from '$lib/ui';
+  import { announce, Icon } from '#lib/ui/index.ts';
   import { useForm, type ControlProps } from './context';
   import Group from './Group.svelte';
   import { blank, resolve } from './schema';
@@ -41,7 +41,7 @@
 
 <Group label={hasHeading ? label : ''} hint={schema.description} {error}>
   {#each [...Array(count).keys()] as index (`${arrangement} ${index}`)}
-    {@const name = isPart && count === 1 ? noun : `${noun} ${index + 1}`}
+    {const name = $derived(isPart && count === 1 ? noun : `${noun} ${index + 1}`)}
     <SchemaField
       schema={item}
       path={[...path, index]}

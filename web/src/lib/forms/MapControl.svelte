@@ -1,6 +1,6 @@
 <!-- Edits values under names that the user chooses, such as labels or sources. -->
 <script lang="ts">
-  import { Field, Icon } from '$lib/ui';
+  import { Field, Icon } from '#lib/ui/index.ts';
   import { useForm, type ControlProps } from './context';
   import Group from './Group.svelte';
   import { blank, placeholderOf, resolve } from './schema';
@@ -34,8 +34,8 @@
 
 <Group {label} hint={schema.description} {error}>
   {#each keys as key, index (`${removals} ${index}`)}
-    {@const taken = duplicate?.index === index ? duplicate.name : undefined}
-    {@const problem = taken === undefined ? '' : 'This name is used twice.'}
+    {const taken = $derived(duplicate?.index === index ? duplicate.name : undefined)}
+    {const problem = $derived(taken === undefined ? '' : 'This name is used twice.')}
     <Group label="{noun} {index + 1}" boxed>
       {#snippet actions()}
         <button type="button" class="button ghost" aria-label="Remove {noun} {index + 1}" onclick={() => remove(key)}>

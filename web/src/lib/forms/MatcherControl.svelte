@@ -1,6 +1,6 @@
 <!-- Edits a label matcher as a label, a comparison and a value. -->
 <script lang="ts">
-  import { Field } from '$lib/ui';
+  import { Field } from '#lib/ui/index.ts';
   import { useForm, type ControlProps } from './context';
   import { readMatcher, writeMatcher, type Matcher } from './matcher';
   import TextInput from './TextInput.svelte';

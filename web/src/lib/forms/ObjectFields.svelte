@@ -1,6 +1,6 @@
 <!-- The fields of an object: its name and variant, the common fields, the parts to add, and the rest folded. -->
 <script lang="ts">
-  import { Field, Icon, Text } from '$lib/ui';
+  import { Field, Icon, Text } from '#lib/ui/index.ts';
   import { untrack, type Snippet } from 'svelte';
   import { useForm } from './context';
   import type { Path } from './draft';
@@ -109,7 +109,7 @@
   {#if nameField}{@render field(nameField)}{/if}
   {@render afterName?.()}
   {#if variants.length}
-    {@const options = variants.map(({ title = '' }) => ({ value: title, label: title }))}
+    {const options = $derived(variants.map(({ title = '' }) => ({ value: title, label: title })))}
     <Field
       label={schema['x-choice'] ?? 'Type'}
       options={variant ? options : [{ value: '', label: 'As in the YAML' }, ...options]}

@@ -1,9 +1,9 @@
 <!-- Picks one name or several from a list. A name that the list lacks can be typed, or created in another tab. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Field, Icon, Text } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Field, Icon, Text } from '#lib/ui/index.ts';
   import { tick } from 'svelte';
   import { useForm } from './context';
   import { LISTS } from './lists';

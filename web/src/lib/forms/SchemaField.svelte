@@ -42,7 +42,7 @@
   }
 </script>
 
-<div class:form-wide={isWide}>
+<div class={{ 'form-wide': isWide }}>
   {#if !isShown}
     <Group {label} {error} {actions} hint="This value can be edited only as YAML." />
   {:else if control === 'object'}
@@ -50,8 +50,8 @@
       <ObjectFields {schema} {path} {onempty} />
     </Group>
   {:else}
-    {@const Control = CONTROLS[control]}
-    <div class:item={actions}>
+    {const Control = $derived(CONTROLS[control])}
+    <div class={{ item: actions }}>
       <div class="control"><Control {schema} {path} {label} {required} {error} {clear} /></div>
       {#if actions}<div class="row">{@render actions()}</div>{/if}
     </div>

@@ -1,8 +1,8 @@
 <!-- The fields that a schema describes. The YAML is their only state: they read it, and edit it in place. -->
 <script lang="ts">
-  import { live } from '$lib/api/live.svelte';
-  import type { Fault } from '$lib/documents/api';
-  import { readable } from '$lib/sites/text';
+  import { live } from '#lib/api/live.svelte.ts';
+  import type { Fault } from '#lib/documents/api.ts';
+  import { readable } from '#lib/sites/text.ts';
   import { untrack, type Snippet } from 'svelte';
   import { SvelteSet } from 'svelte/reactivity';
   import { provideForm } from './context';

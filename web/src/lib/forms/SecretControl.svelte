@@ -1,7 +1,7 @@
 <!-- Edits a value that is a secret, or that the user may choose to keep as one. -->
 <script lang="ts">
-  import SecretField from '$lib/secrets/SecretField.svelte';
-  import { Checkbox } from '$lib/ui';
+  import SecretField from '#lib/secrets/SecretField.svelte';
+  import { Checkbox } from '#lib/ui/index.ts';
   import { untrack } from 'svelte';
   import { useForm, type ControlProps } from './context';
   import { hasType } from './schema';

@@ -1,6 +1,6 @@
 <!-- A text field that shows what is typed while it has the focus, whatever the document makes of it. -->
 <script lang="ts">
-  import { Field } from '$lib/ui';
+  import { Field } from '#lib/ui/index.ts';
   import type { ComponentProps } from 'svelte';
 
   let { value, write, ...rest }: ComponentProps<typeof Field> & { write: (text: string) => void } = $props();

@@ -1,7 +1,7 @@
 <!-- Edits a single text, number, choice or switch. -->
 <script lang="ts">
-  import { capitalize } from '$lib/format';
-  import { Checkbox, Field } from '$lib/ui';
+  import { capitalize } from '#lib/format.ts';
+  import { Checkbox, Field } from '#lib/ui/index.ts';
   import { untrack } from 'svelte';
   import { useForm, type ControlProps } from './context';
   import { Literal } from './draft';

@@ -1,7 +1,7 @@
 <!-- Edits a list of texts: picked from a list, ticked, or typed one on each line. -->
 <script lang="ts">
-  import { capitalize } from '$lib/format';
-  import { Checkbox } from '$lib/ui';
+  import { capitalize } from '#lib/format.ts';
+  import { Checkbox } from '#lib/ui/index.ts';
   import { useForm, type ControlProps } from './context';
   import Group from './Group.svelte';
   import Picker from './Picker.svelte';

@@ -1,8 +1,8 @@
 // The requests of forms.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
-import { documentPath, saveDocument, validate } from '$lib/documents/api';
-import { storePendingSecrets } from '$lib/secrets/typed';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
+import { documentPath, saveDocument, validate } from '#lib/documents/api.ts';
+import { storePendingSecrets } from '#lib/secrets/typed.ts';
 import type { Schema } from './schema';
 
 export const getSchema = async (kind: string, signal?: AbortSignal) =>

@@ -1,8 +1,8 @@
 // The lists from which forms offer names, and the pages that add to them.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
-import { listDocuments } from '$lib/documents/api';
-import { session } from '$lib/session.svelte';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
+import { listDocuments } from '#lib/documents/api.ts';
+import { session } from '#lib/session.svelte.ts';
 import type { ListName } from './schema';
 
 export type Choice = { value: string; label: string };

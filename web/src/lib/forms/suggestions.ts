@@ -1,6 +1,6 @@
 // The values that a new document gets until the user chooses others.
-import { absoluteUrl } from '$lib/api/client';
-import { currentZone, toWall } from '$lib/time-zone';
+import { absoluteUrl } from '#lib/api/client.ts';
+import { currentZone, toWall } from '#lib/time-zone.ts';
 
 const ID_LENGTH_MAX = 64;
 

@@ -1,10 +1,10 @@
 <!-- The latest changes to Vigil from the audit log, and the way to the changes in the data. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { href } from '$lib/nav';
-  import { runQuery } from '$lib/search/query';
-  import { session } from '$lib/session.svelte';
-  import { Card, Loaded, Status, Text, Time } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { href } from '#lib/nav.ts';
+  import { runQuery } from '#lib/search/query.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Loaded, Status, Text, Time } from '#lib/ui/index.ts';
   import { CHANGES_SCOPE, describeChange } from './changes';
   import { REFRESH_MS } from './overview';
 

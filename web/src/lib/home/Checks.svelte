@@ -1,12 +1,12 @@
 <!-- The uptime checks that are not up. -->
 <script lang="ts">
-  import type { Resource } from '$lib/api/resource.svelte';
-  import type { CheckList } from '$lib/api/types';
-  import CheckState from '$lib/checks/CheckState.svelte';
-  import { plural } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { readable } from '$lib/sites/text';
-  import { Card, Loaded, Status, Text } from '$lib/ui';
+  import type { Resource } from '#lib/api/resource.svelte.ts';
+  import type { CheckList } from '#lib/api/types.ts';
+  import CheckState from '#lib/checks/CheckState.svelte';
+  import { plural } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { readable } from '#lib/sites/text.ts';
+  import { Card, Loaded, Status, Text } from '#lib/ui/index.ts';
   import { troubledChecks } from './overview';
 
   let { checks }: { checks: Resource<CheckList> } = $props();
@@ -18,7 +18,7 @@
   {#snippet actions()}<a class="link" href={href('/checks')}>All checks</a>{/snippet}
   <Loaded resource={checks}>
     {#snippet children(list)}
-      {@const troubled = troubledChecks(list)}
+      {const troubled = $derived(troubledChecks(list))}
       {#each troubled.slice(0, SHOWN_MAX) as { id, name, state, reason } (id)}
         <div class="row">
           <CheckState {state} />
@@ -33,7 +33,7 @@
       {#if list.checks.length === 0}
         <p class="muted">There are no checks yet. A check tells you when a website or a server stops answering.</p>
       {:else if !checks.error}
-        {@const up = list.checks.filter(({ state }) => state === 'up')}
+        {const up = $derived(list.checks.filter(({ state }) => state === 'up'))}
         <p class="muted">{up.length} of {plural(list.checks.length, 'check is', 'checks are')} up.</p>
       {/if}
     {/snippet}

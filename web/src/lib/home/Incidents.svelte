@@ -1,9 +1,9 @@
 <!-- The most severe of the incidents that are not over. -->
 <script lang="ts">
-  import { SEVERITIES, type Incident } from '$lib/incidents/api';
-  import IncidentList from '$lib/incidents/IncidentList.svelte';
-  import { href } from '$lib/nav';
-  import { Card, Loaded } from '$lib/ui';
+  import { SEVERITIES, type Incident } from '#lib/incidents/api.ts';
+  import IncidentList from '#lib/incidents/IncidentList.svelte';
+  import { href } from '#lib/nav.ts';
+  import { Card, Loaded } from '#lib/ui/index.ts';
   import type { Overview } from './overview';
 
   let { incidents }: { incidents: Overview['incidents'] } = $props();

@@ -1,11 +1,11 @@
 <!-- What the nodes report about themselves, each problem with its remedy. It is left out while there is nothing. -->
 <script lang="ts">
-  import type { Resource } from '$lib/api/resource.svelte';
-  import type { FleetStatus } from '$lib/api/types';
-  import { FLEET_PAGE } from '$lib/fleet/fleet';
-  import { href } from '$lib/nav';
-  import { readable } from '$lib/sites/text';
-  import { Card, ErrorMessage, Status, Text } from '$lib/ui';
+  import type { Resource } from '#lib/api/resource.svelte.ts';
+  import type { FleetStatus } from '#lib/api/types.ts';
+  import { FLEET_PAGE } from '#lib/fleet/fleet.ts';
+  import { href } from '#lib/nav.ts';
+  import { readable } from '#lib/sites/text.ts';
+  import { Card, ErrorMessage, Status, Text } from '#lib/ui/index.ts';
   import { nodeProblems, silentNodes } from './overview';
 
   let { fleet }: { fleet: Resource<FleetStatus> } = $props();

@@ -1,11 +1,11 @@
 <!-- Who is on call now, and who is next. -->
 <script lang="ts">
-  import type { Resource } from '$lib/api/resource.svelte';
-  import type { ScheduleStatus } from '$lib/api/types';
-  import { href } from '$lib/nav';
-  import { names } from '$lib/schedules/api';
-  import { readable } from '$lib/sites/text';
-  import { Card, Loaded, Status, Text, Time } from '$lib/ui';
+  import type { Resource } from '#lib/api/resource.svelte.ts';
+  import type { ScheduleStatus } from '#lib/api/types.ts';
+  import { href } from '#lib/nav.ts';
+  import { names } from '#lib/schedules/api.ts';
+  import { readable } from '#lib/sites/text.ts';
+  import { Card, Loaded, Status, Text, Time } from '#lib/ui/index.ts';
   import { scheduleProblem } from './overview';
 
   let { schedules }: { schedules: Resource<ScheduleStatus[]> } = $props();
@@ -16,8 +16,8 @@
   <Loaded resource={schedules}>
     {#snippet children(all)}
       {#each all as schedule (schedule.id)}
-        {@const { id, name, on_call, next, unreachable = [] } = schedule}
-        {@const problem = scheduleProblem(schedule)}
+        {const { id, name, on_call, next, unreachable = [] } = $derived(schedule)}
+        {const problem = $derived(scheduleProblem(schedule))}
         <div>
           <p>
             <strong><Text text={names(on_call)} /></strong> for

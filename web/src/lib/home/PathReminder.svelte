@@ -1,10 +1,10 @@
 <!-- Leads back to the guided path until all of its steps are done. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { plural } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { loadProgress, STEPS, stepsLeft } from '$lib/setup/progress';
-  import { ErrorMessage, Notice } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { plural } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { loadProgress, STEPS, stepsLeft } from '#lib/setup/progress.ts';
+  import { ErrorMessage, Notice } from '#lib/ui/index.ts';
   import { REFRESH_MS } from './overview';
 
   const progress = resource(loadProgress, { live: ['rules', 'documents'], everyMs: REFRESH_MS });

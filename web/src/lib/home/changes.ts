@@ -1,5 +1,5 @@
 // Which events of the audit log count as changes, and how they are worded.
-import { text, truncate, type Row } from '$lib/search/row';
+import { text, truncate, type Row } from '#lib/search/row.ts';
 
 /** By action: what was done, and the fields that name its object. */
 const CHANGES: Record<string, [verb: string, ...fields: string[]]> = {

@@ -1,14 +1,14 @@
 // Loads the parts of the home page that the user may see, and says what each has found.
-import { api } from '$lib/api';
-import { resource, type Resource } from '$lib/api/resource.svelte';
-import type * as Api from '$lib/api/types';
-import { listChecks } from '$lib/checks/api';
-import { answers, watchFleet } from '$lib/fleet/fleet';
-import { listIncidents } from '$lib/incidents/api';
-import { listSchedules } from '$lib/schedules/api';
-import { runQuery } from '$lib/search/query';
-import { session } from '$lib/session.svelte';
-import { appearance, isUnreachable } from '$lib/sites/peers';
+import { api } from '#lib/api/index.ts';
+import { resource, type Resource } from '#lib/api/resource.svelte.ts';
+import type * as Api from '#lib/api/types.ts';
+import { listChecks } from '#lib/checks/api.ts';
+import { answers, watchFleet } from '#lib/fleet/fleet.ts';
+import { listIncidents } from '#lib/incidents/api.ts';
+import { listSchedules } from '#lib/schedules/api.ts';
+import { runQuery } from '#lib/search/query.ts';
+import { session } from '#lib/session.svelte.ts';
+import { appearance, isUnreachable } from '#lib/sites/peers.ts';
 import type { Finding } from './verdict';
 
 export const REFRESH_MS = 15_000;

@@ -1,6 +1,6 @@
 // Sums up the home page in one line, which reports good news only when every part is known.
-import { plural } from '$lib/format';
-import type { Tone } from '$lib/ui';
+import { plural } from '#lib/format.ts';
+import type { Tone } from '#lib/ui/index.ts';
 
 /** What one request has found. */
 export interface Finding {

@@ -1,14 +1,14 @@
 <!-- The series behind a metric incident, with its threshold and the time in which it fired. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import { plural } from '$lib/format';
-  import { loadMetrics } from '$lib/metrics/load';
-  import MetricResult from '$lib/metrics/MetricResult.svelte';
-  import { guessUnit } from '$lib/metrics/promql';
-  import { href, setParams } from '$lib/nav';
-  import { absoluteRange } from '$lib/search/url';
-  import { Card, Checkbox, Loaded } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { plural } from '#lib/format.ts';
+  import { loadMetrics } from '#lib/metrics/load.ts';
+  import MetricResult from '#lib/metrics/MetricResult.svelte';
+  import { guessUnit } from '#lib/metrics/promql.ts';
+  import { href, setParams } from '#lib/nav.ts';
+  import { absoluteRange } from '#lib/search/url.ts';
+  import { Card, Checkbox, Loaded } from '#lib/ui/index.ts';
   import { firingPeriod, isSeriesOf, graphed, surroundings, zoomedPeriod, type Alert } from './alert';
   import type { Incident } from './api';
 
@@ -51,8 +51,8 @@
     <p class="expression"><code>{alert.expr}</code></p>
     <Loaded resource={graph}>
       {#snippet children({ firing, answer })}
-        {@const own = answer.series.filter(({ labels }) => isSeriesOf(alert, labels))}
-        {@const others = answer.series.length - own.length}
+        {const own = $derived(answer.series.filter(({ labels }) => isSeriesOf(alert, labels)))}
+        {const others = $derived(answer.series.length - own.length)}
         <MetricResult
           label="Graph"
           type="line"

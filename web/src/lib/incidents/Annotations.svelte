@@ -1,6 +1,6 @@
 <!-- The annotations of an alert that the incident's description does not show already, and its sender. -->
 <script lang="ts">
-  import { Card } from '$lib/ui';
+  import { Card } from '#lib/ui/index.ts';
   import { isWebAddress, type Alert } from './alert';
   import type { Incident } from './api';
 

@@ -1,10 +1,10 @@
 <!-- The windows that led to an anomaly: what the rule saw, and what it expected. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import TimeSeries from '$lib/dashboards/TimeSeries.svelte';
-  import { capitalize } from '$lib/format';
-  import { setParams } from '$lib/nav';
-  import { Card } from '$lib/ui';
+  import TimeSeries from '#lib/dashboards/TimeSeries.svelte';
+  import { capitalize } from '#lib/format.ts';
+  import { setParams } from '#lib/nav.ts';
+  import { Card } from '#lib/ui/index.ts';
   import { zoomedPeriod } from './alert';
   import type { IncidentDetails } from './api';
 

@@ -1,9 +1,9 @@
 <!-- Acknowledges or resolves the selected incidents. -->
 <script lang="ts">
   import type { SvelteSet } from 'svelte/reactivity';
-  import { action } from '$lib/api/resource.svelte';
-  import { plural } from '$lib/format';
-  import { confirm, toast } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { plural } from '#lib/format.ts';
+  import { confirm, toast } from '#lib/ui/index.ts';
   import { decide, type Incident } from './api';
 
   type Props = { incidents: Incident[]; selected: SvelteSet<string>; onchange: () => void };

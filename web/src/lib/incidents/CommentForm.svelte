@@ -1,9 +1,9 @@
 <!-- Adds a comment to an incident's timeline. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { action } from '$lib/api/resource.svelte';
-  import { keepOnSignIn, setParams } from '$lib/nav';
-  import { announce, ErrorMessage, Field } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { keepOnSignIn, setParams } from '#lib/nav.ts';
+  import { announce, ErrorMessage, Field } from '#lib/ui/index.ts';
   import { decide } from './api';
 
   let { id, onchange }: { id: string; onchange: () => void } = $props();

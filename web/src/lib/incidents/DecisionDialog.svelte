@@ -5,9 +5,9 @@
 </script>
 
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import { session } from '$lib/session.svelte';
-  import { Dialog, Field, toast } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Dialog, Field, toast } from '#lib/ui/index.ts';
   import { decide } from './api';
   import { DURATIONS } from './labels';
 

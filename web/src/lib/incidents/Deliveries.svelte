@@ -1,7 +1,7 @@
 <!-- Who was notified, and whether each notification was delivered. -->
 <script lang="ts">
-  import { formatDuration, plural } from '$lib/format';
-  import { Status } from '$lib/ui';
+  import { formatDuration, plural } from '#lib/format.ts';
+  import { Status } from '#lib/ui/index.ts';
   import type { Delivery } from './timeline';
 
   let { deliveries }: { deliveries: Delivery[] } = $props();
@@ -25,7 +25,7 @@
 
 <ul>
   {#each deliveries as delivery, index (index)}
-    {@const { tone, label } = STATES[delivery.state]}
+    {const { tone, label } = $derived(STATES[delivery.state])}
     <li>
       <span>
         {delivery.receiver}

@@ -1,7 +1,7 @@
 <!-- Collapsed content that is rendered only while it is open. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
-  import { Text } from '$lib/ui';
+  import { Text } from '#lib/ui/index.ts';
 
   let { summary, open = $bindable(false), children }: { summary: string; open?: boolean; children: Snippet } = $props();
 </script>

@@ -1,8 +1,8 @@
 <!-- Ends a silence after a confirmation. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { describeMatcher } from '$lib/rules/titles';
-  import { confirm, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { describeMatcher } from '#lib/rules/titles.ts';
+  import { confirm, toast } from '#lib/ui/index.ts';
   import type { Silence } from './api';
 
   let { silence, onchange }: { silence: Silence; onchange: () => void } = $props();

@@ -1,12 +1,12 @@
 <!-- A few events as log lines, each linked to its details in Search. -->
 <script lang="ts">
-  import OriginLinks from '$lib/entities/OriginLinks.svelte';
-  import { formatTime } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { levelOf, messageOf, pairsOf } from '$lib/search/common';
-  import { eventId, text, truncate, type Row } from '$lib/search/row';
-  import TraceLink from '$lib/traces/TraceLink.svelte';
-  import { Severity, Text } from '$lib/ui';
+  import OriginLinks from '#lib/entities/OriginLinks.svelte';
+  import { formatTime } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { levelOf, messageOf, pairsOf } from '#lib/search/common.ts';
+  import { eventId, text, truncate, type Row } from '#lib/search/row.ts';
+  import TraceLink from '#lib/traces/TraceLink.svelte';
+  import { Severity, Text } from '#lib/ui/index.ts';
 
   let { rows, query = '' }: { rows: Row[]; query?: string } = $props();
 

@@ -1,15 +1,15 @@
 <!-- The events behind an incident, with links to Search. -->
 <script lang="ts">
-  import { api, toApiError } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import { plural } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { getRule, linkableQuery } from '$lib/rules/api';
-  import { eventPath } from '$lib/search/query';
-  import type { Row } from '$lib/search/row';
-  import { addCondition, equals } from '$lib/search/vql';
-  import { session } from '$lib/session.svelte';
-  import { Card, Loaded } from '$lib/ui';
+  import { api, toApiError } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { plural } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { getRule, linkableQuery } from '#lib/rules/api.ts';
+  import { eventPath } from '#lib/search/query.ts';
+  import type { Row } from '#lib/search/row.ts';
+  import { addCondition, equals } from '#lib/search/vql.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Loaded } from '#lib/ui/index.ts';
   import type { IncidentDetails } from './api';
   import EventLines from './EventLines.svelte';
   import EvidenceTraces from './EvidenceTraces.svelte';

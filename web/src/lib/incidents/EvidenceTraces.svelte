@@ -1,13 +1,13 @@
 <!-- The traces that an incident's events name. Renders nothing if they name none. -->
 <script lang="ts">
-  import { toApiError } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import { plural, sentence } from '$lib/format';
-  import type { Row } from '$lib/search/row';
-  import { fetchTracePage, titleOfTrace } from '$lib/traces/api';
-  import { formatNanos } from '$lib/traces/format';
-  import { shortId, traceHref, traceOf, type TraceReference } from '$lib/traces/id';
-  import { Card, Status } from '$lib/ui';
+  import { toApiError } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { plural, sentence } from '#lib/format.ts';
+  import type { Row } from '#lib/search/row.ts';
+  import { fetchTracePage, titleOfTrace } from '#lib/traces/api.ts';
+  import { formatNanos } from '#lib/traces/format.ts';
+  import { shortId, traceHref, traceOf, type TraceReference } from '#lib/traces/id.ts';
+  import { Card, Status } from '#lib/ui/index.ts';
 
   let { rows }: { rows: Row[] } = $props();
 

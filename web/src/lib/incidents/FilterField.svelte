@@ -2,8 +2,8 @@
 <script lang="ts">
   import { afterNavigate } from '$app/navigation';
   import { page } from '$app/state';
-  import { setParams } from '$lib/nav';
-  import { Field } from '$lib/ui';
+  import { setParams } from '#lib/nav.ts';
+  import { Field } from '#lib/ui/index.ts';
 
   type Props = { name: string; label: string; placeholder?: string; options?: { value: string; label: string }[] };
   let { name, label, placeholder, options }: Props = $props();

@@ -1,10 +1,10 @@
 <!-- The filters of the incident list. Their state is the URL. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { capitalize } from '$lib/format';
-  import { setParams } from '$lib/nav';
-  import { describeMatcher } from '$lib/rules/titles';
-  import { Icon } from '$lib/ui';
+  import { capitalize } from '#lib/format.ts';
+  import { setParams } from '#lib/nav.ts';
+  import { describeMatcher } from '#lib/rules/titles.ts';
+  import { Icon } from '#lib/ui/index.ts';
   import { SEVERITIES, UNRESOLVED } from './api';
   import FilterBar from './FilterBar.svelte';
   import FilterField from './FilterField.svelte';

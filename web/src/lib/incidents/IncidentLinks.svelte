@@ -1,7 +1,7 @@
 <!-- Links to other incidents by their titles, as part of a sentence. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { href } from '$lib/nav';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { href } from '#lib/nav.ts';
   import { getIncident, incidentPath } from './api';
   import { describeIncident } from './labels';
 
@@ -14,7 +14,7 @@
 </script>
 
 {#each ids.slice(0, SHOWN) as id, index (id)}
-  {@const incident = found.data?.find(({ incident }) => incident.id === id)?.incident}
+  {const incident = $derived(found.data?.find(({ incident }) => incident.id === id)?.incident)}
   {index ? ', ' : ''}<a href={href(incidentPath(id))}>{incident ? describeIncident(incident) : 'another incident'}</a>
 {/each}
 {#if ids.length > SHOWN}and others{/if}

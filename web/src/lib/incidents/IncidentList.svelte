@@ -1,10 +1,10 @@
 <!-- Incidents as linked rows, optionally with a checkbox each. -->
 <script lang="ts">
   import type { SvelteSet } from 'svelte/reactivity';
-  import { capitalize, plural } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { shortcuts } from '$lib/shortcuts.svelte';
-  import { Text, Time } from '$lib/ui';
+  import { capitalize, plural } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { shortcuts } from '#lib/shortcuts.svelte.ts';
+  import { Text, Time } from '#lib/ui/index.ts';
   import { incidentPath, type Incident } from './api';
   import IncidentSeverity from './IncidentSeverity.svelte';
   import { describeIncident, describeState, describeSubject } from './labels';
@@ -33,7 +33,7 @@
 
 <ul bind:this={list} aria-label="Incidents">
   {#each incidents as incident (incident.id)}
-    <li class:selected={selected?.has(incident.id)}>
+    <li class={{ selected: selected?.has(incident.id) }}>
       {#if selected}
         <label>
           <input
@@ -51,7 +51,7 @@
           <span class="mono muted"><Text text={describeSubject(incident)} /></span>
         </span>
         <span class="pair">
-          <span class:open={incident.state === 'open'}>{capitalize(describeState(incident))}</span>
+          <span class={{ open: incident.state === 'open' }}>{capitalize(describeState(incident))}</span>
           <span class="note">{owner(incident)}</span>
         </span>
         <span class="pair end">

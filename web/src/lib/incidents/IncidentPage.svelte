@@ -1,17 +1,17 @@
 <!-- One incident: its state, actions, timeline, evidence or graph, and labels. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import IncidentActions from '$lib/actions/IncidentActions.svelte';
-  import { action, resource } from '$lib/api/resource.svelte';
-  import AssetsCard from '$lib/assets/AssetsCard.svelte';
-  import ExplainCard from '$lib/explain/ExplainCard.svelte';
-  import { capitalize, plural } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { isBuiltIn, ruleIdOf, rulePath } from '$lib/rules/api';
-  import { session } from '$lib/session.svelte';
-  import { zoneName } from '$lib/time-zone';
-  import { Card, CopyButton, Empty, ErrorMessage, Loaded, Page, Text, Time, toast } from '$lib/ui';
-  import RunList from '$lib/workflows/RunList.svelte';
+  import IncidentActions from '#lib/actions/IncidentActions.svelte';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import AssetsCard from '#lib/assets/AssetsCard.svelte';
+  import ExplainCard from '#lib/explain/ExplainCard.svelte';
+  import { capitalize, plural } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { isBuiltIn, ruleIdOf, rulePath } from '#lib/rules/api.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { zoneName } from '#lib/time-zone.ts';
+  import { Card, CopyButton, Empty, ErrorMessage, Loaded, Page, Text, Time, toast } from '#lib/ui/index.ts';
+  import RunList from '#lib/workflows/RunList.svelte';
   import AlertGraph from './AlertGraph.svelte';
   import Annotations from './Annotations.svelte';
   import AnomalyChart from './AnomalyChart.svelte';
@@ -51,7 +51,7 @@
 <Page title={incident?.title ?? 'Incident'}>
   {#snippet status()}
     {#if incident}
-      {@const labels = describeSubject(incident)}
+      {const labels = $derived(describeSubject(incident))}
       <div class="facts">
         <IncidentSeverity severity={incident.severity} />
         <strong role="status">{capitalize(describeState(incident))}</strong>
@@ -63,7 +63,7 @@
   {/snippet}
   {#snippet actions()}
     {#if incident && session.can('operate') && !hasLostItsRule(incident)}
-      <button type="button" class="button" class:primary={next !== 'reopen'} onclick={advance}>
+      <button type="button" class={['button', { primary: next !== 'reopen' }]} onclick={advance}>
         {capitalize(next)}
       </button>
       {#if next === 'acknowledge'}
@@ -83,8 +83,8 @@
   {:else}
     <Loaded resource={details}>
       {#snippet children(data)}
-        {@const { description, rule, labels, alert } = data.incident}
-        {@const ruleId = ruleIdOf(data.incident)}
+        {const { description, rule, labels, alert } = $derived(data.incident)}
+        {const ruleId = $derived(ruleIdOf(data.incident))}
         {#if description}<p class="prose description">{description}</p>{/if}
         <div class="columns">
           <div class="stack">

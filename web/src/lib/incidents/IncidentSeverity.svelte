@@ -1,7 +1,7 @@
 <!-- The severity of an incident or rule as a word with an icon. -->
 <script lang="ts">
-  import { capitalize } from '$lib/format';
-  import { Status } from '$lib/ui';
+  import { capitalize } from '#lib/format.ts';
+  import { Status } from '#lib/ui/index.ts';
 
   let { severity }: { severity: string } = $props();
 

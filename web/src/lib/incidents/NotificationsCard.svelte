@@ -1,11 +1,11 @@
 <!-- Where an incident's notifications go, and the silences or incidents that suppress them. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatTimesIn } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { describeMatcher } from '$lib/rules/titles';
-  import { session } from '$lib/session.svelte';
-  import { Card, ErrorMessage, Text, Time } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatTimesIn } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { describeMatcher } from '#lib/rules/titles.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, ErrorMessage, Text, Time } from '#lib/ui/index.ts';
   import { listIncidents, listSilences, type IncidentDetails } from './api';
   import Disclosure from './Disclosure.svelte';
   import EndSilence from './EndSilence.svelte';

@@ -1,7 +1,7 @@
 <!-- Who is working on an incident, and the actions that change it. -->
 <script lang="ts">
-  import { session } from '$lib/session.svelte';
-  import { Card, Time } from '$lib/ui';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Time } from '#lib/ui/index.ts';
   import type { Incident } from './api';
   import type { Kind } from './DecisionDialog.svelte';
 

@@ -3,15 +3,16 @@
   export const PAGE_SIZE = 50;
 
   /** The position of the first item on the page that `params` name, in a list of `count` items. */
-  export function pageStart(params: URLSearchParams, count = Infinity): number {
+  export function pageStart(params: ReadonlyURLSearchParams, count = Infinity): number {
     const wanted = Math.min(parseInt(params.get('page') ?? '') || 1, Math.ceil(count / PAGE_SIZE));
     return Math.max(0, wanted - 1) * PAGE_SIZE;
   }
 </script>
 
 <script lang="ts">
-  import { formatNumber } from '$lib/format';
-  import { setParams } from '$lib/nav';
+  import type { ReadonlyURLSearchParams } from '$app/state';
+  import { formatNumber } from '#lib/format.ts';
+  import { setParams } from '#lib/nav.ts';
 
   let { start, count }: { start: number; count: number } = $props();
 
@@ -20,7 +21,7 @@
 </script>
 
 {#snippet turn(label: string, to: number)}
-  {@const off = to < 1 || to > last}
+  {const off = $derived(to < 1 || to > last)}
   <button type="button" class="button" aria-disabled={off} onclick={() => off || setParams({ page: to })}>
     {label}
   </button>

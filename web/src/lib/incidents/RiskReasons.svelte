@@ -1,10 +1,10 @@
 <!-- How a risk score comes about: the points of each incident, and the weight of the asset. -->
 <script lang="ts">
-  import type * as Api from '$lib/api/types';
-  import { assetHref } from '$lib/assets/api';
-  import { plural } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { Text } from '$lib/ui';
+  import type * as Api from '#lib/api/types.ts';
+  import { assetHref } from '#lib/assets/api.ts';
+  import { plural } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { Text } from '#lib/ui/index.ts';
   import { incidentPath, type Risk } from './api';
 
   let { risk, reasons }: { risk: Risk; reasons: Api.RiskReasons } = $props();

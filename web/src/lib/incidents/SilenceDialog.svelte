@@ -1,11 +1,11 @@
 <!-- Creates a silence, and previews the incidents that it matches. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import { formatZoned } from '$lib/format';
-  import { describeMatcher } from '$lib/rules/titles';
-  import { fromWall, zoneName } from '$lib/time-zone';
-  import { Checkbox, Dialog, Field, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { formatZoned } from '#lib/format.ts';
+  import { describeMatcher } from '#lib/rules/titles.ts';
+  import { fromWall, zoneName } from '#lib/time-zone.ts';
+  import { Checkbox, Dialog, Field, toast } from '#lib/ui/index.ts';
   import type { Silence } from './api';
   import { DURATIONS } from './labels';
   import SilencePreview from './SilencePreview.svelte';

@@ -1,7 +1,7 @@
 <!-- Lists the incidents that a set of matchers would silence. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { plural } from '$lib/format';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { plural } from '#lib/format.ts';
   import { listIncidents } from './api';
   import { debounced } from './debounced.svelte';
   import IncidentSeverity from './IncidentSeverity.svelte';
@@ -24,7 +24,7 @@
   {:else if matches.error}
     <p class="error">{matches.error.message}</p>
   {:else if matches.data}
-    {@const resolved = matches.data.incidents.length - unresolved.length}
+    {const resolved = $derived(matches.data.incidents.length - unresolved.length)}
     <h3>Matches {matches.data.more ? 'at least' : ''} {plural(unresolved.length, 'unresolved incident')}</h3>
     <ul>
       {#each unresolved.slice(0, SHOWN) as incident (incident.id)}

@@ -1,7 +1,7 @@
 <!-- What happened to an incident, oldest first. -->
 <script lang="ts">
-  import { formatTime } from '$lib/format';
-  import { Text, Time } from '$lib/ui';
+  import { formatTime } from '#lib/format.ts';
+  import { Text, Time } from '#lib/ui/index.ts';
   import type { IncidentDetails } from './api';
   import Deliveries from './Deliveries.svelte';
   import IncidentLinks from './IncidentLinks.svelte';

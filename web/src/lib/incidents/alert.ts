@@ -1,8 +1,9 @@
 // What the graph of a metric incident shows: which period, and which series.
-import type { Labels, Period } from '$lib/metrics/api';
-import { significantTokens } from '$lib/metrics/lexer';
-import { splitThreshold } from '$lib/metrics/promql';
-import { resolveRange } from '$lib/time-range';
+import type { ReadonlyURL } from '$app/state';
+import type { Labels, Period } from '#lib/metrics/api.ts';
+import { significantTokens } from '#lib/metrics/lexer.ts';
+import { splitThreshold } from '#lib/metrics/promql.ts';
+import { resolveRange } from '#lib/time-range.ts';
 import type { Incident } from './api';
 
 export type Alert = NonNullable<Incident['alert']>;
@@ -24,7 +25,7 @@ export function surroundings(firing: Period, now: number): Period {
 }
 
 /** The period that the user has zoomed in on. */
-export function zoomedPeriod(url: URL): Period | undefined {
+export function zoomedPeriod(url: ReadonlyURL): Period | undefined {
   const [from, to] = ['from', 'to'].map((name) => url.searchParams.get(name));
   const range = from && to ? resolveRange({ from, to }) : undefined;
   return range && range.from < range.to ? range : undefined;

@@ -1,7 +1,7 @@
 // Types and requests for incidents, silences and risk scores.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
-import type { Params } from '$lib/nav';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
+import type { Params } from '#lib/nav.ts';
 
 /** Most severe first. */
 export const SEVERITIES = ['critical', 'high', 'medium', 'low', 'informational'] as const;

@@ -1,5 +1,5 @@
 // Follows a reactive value once it has stopped changing. Call during component initialization.
-import { busyWhile } from '$lib/busy.svelte';
+import { busyWhile } from '#lib/busy.svelte.ts';
 
 export function debounced<T>(read: () => T, ms = 250): { readonly value: T } {
   let value = $state.raw(read());

@@ -1,11 +1,11 @@
 <!-- The events about which a model's candidate disagrees with its active version. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import type { ModelComparison } from '$lib/api/types';
-  import { formatNumber, plural, sentence } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { Card, Empty, Field, Loaded, Notice, Table, Time } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type { ModelComparison } from '#lib/api/types.ts';
+  import { formatNumber, plural, sentence } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { Card, Empty, Field, Loaded, Notice, Table, Time } from '#lib/ui/index.ts';
 
   const PERIODS = [
     { value: '-1h', label: 'Last hour' },
@@ -34,7 +34,7 @@
         <Notice tone="warn">Not compared, for lack of a score: {plural(result.unscored, 'event')}.</Notice>
       {/if}
       {#if result.compared}
-        {@const disagreements = formatNumber(result.only_active + result.only_candidate)}
+        {const disagreements = $derived(formatNumber(result.only_active + result.only_candidate))}
         <p>
           The versions disagree about {disagreements} of {plural(result.compared, 'event')}. The candidate lifts
           {plural(result.only_candidate, 'event')} to the threshold or above, and lowers {plural(

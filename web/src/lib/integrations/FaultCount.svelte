@@ -1,7 +1,7 @@
 <!-- A number that should be zero, with a warning sign if it is not. -->
 <script lang="ts">
-  import { formatNumber } from '$lib/format';
-  import { Status } from '$lib/ui';
+  import { formatNumber } from '#lib/format.ts';
+  import { Status } from '#lib/ui/index.ts';
 
   let { count }: { count: number } = $props();
 </script>

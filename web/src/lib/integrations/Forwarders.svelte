@@ -1,9 +1,9 @@
 <!-- The systems to which this node sends events. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type { ForwarderList, ForwarderTest } from '$lib/api/types';
-  import { formatNumber } from '$lib/format';
-  import { Card, Empty, Loaded, Table, Time, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type { ForwarderList, ForwarderTest } from '#lib/api/types.ts';
+  import { formatNumber } from '#lib/format.ts';
+  import { Card, Empty, Loaded, Table, Time, toast } from '#lib/ui/index.ts';
   import { SvelteSet } from 'svelte/reactivity';
   import FaultCount from './FaultCount.svelte';
   import { formatLag, watch } from './integrations';
@@ -48,7 +48,7 @@
           hasDetail={({ error, last_refusal, members }) => Boolean(error || last_refusal) || members.length > 1}
         >
           {#snippet row(forwarder)}
-            {@const { name } = forwarder}
+            {const { name } = $derived(forwarder)}
             <th scope="row">{name}</th>
             <td><div><span class="badge">{forwarder.to}</span> {forwarder.target}</div></td>
             <td><div><span class="badge">{forwarder.class}</span> <code>{forwarder.filter}</code></div></td>

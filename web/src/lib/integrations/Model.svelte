@@ -1,11 +1,11 @@
 <!-- One model: its versions, its state on each node, and the buttons that change the active version. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import type { ModelActivationRequest, ModelStatus } from '$lib/api/types';
-  import { plural, sentence } from '$lib/format';
-  import { session } from '$lib/session.svelte';
-  import { Card, confirm, ErrorMessage, Status, Table, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type { ModelActivationRequest, ModelStatus } from '#lib/api/types.ts';
+  import { plural, sentence } from '#lib/format.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, confirm, ErrorMessage, Status, Table, toast } from '#lib/ui/index.ts';
   import Comparison from './Comparison.svelte';
   import State from './State.svelte';
 

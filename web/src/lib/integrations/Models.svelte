@@ -1,7 +1,7 @@
 <!-- The models that score events. -->
 <script lang="ts">
-  import type { ModelList } from '$lib/api/types';
-  import { Card, Empty, Loaded } from '$lib/ui';
+  import type { ModelList } from '#lib/api/types.ts';
+  import { Card, Empty, Loaded } from '#lib/ui/index.ts';
   import { watch } from './integrations';
   import Model from './Model.svelte';
 

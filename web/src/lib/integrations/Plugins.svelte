@@ -1,8 +1,8 @@
 <!-- The external programs that this node supervises. -->
 <script lang="ts">
-  import type { PluginList } from '$lib/api/types';
-  import { capitalize, formatBytes, formatNumber, plural, sentence } from '$lib/format';
-  import { Card, Empty, Loaded, Table } from '$lib/ui';
+  import type { PluginList } from '#lib/api/types.ts';
+  import { capitalize, formatBytes, formatNumber, plural, sentence } from '#lib/format.ts';
+  import { Card, Empty, Loaded, Table } from '#lib/ui/index.ts';
   import FaultCount from './FaultCount.svelte';
   import { watch } from './integrations';
   import State from './State.svelte';

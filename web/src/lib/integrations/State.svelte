@@ -1,7 +1,7 @@
 <!-- The state of a forwarder, a plugin, or a model on a node. -->
 <script lang="ts">
-  import { capitalize } from '$lib/format';
-  import { Status, type Tone } from '$lib/ui';
+  import { capitalize } from '#lib/format.ts';
+  import { Status, type Tone } from '#lib/ui/index.ts';
 
   const TONES: Record<string, Tone> = {
     idle: 'good',

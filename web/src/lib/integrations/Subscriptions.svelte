@@ -1,9 +1,9 @@
 <!-- The named consumers of this node, and how far each is behind. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type { Subscription, SubscriptionList } from '$lib/api/types';
-  import { formatNumber, sentence } from '$lib/format';
-  import { Card, confirm, Empty, Loaded, Status, Table, Time, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type { Subscription, SubscriptionList } from '#lib/api/types.ts';
+  import { formatNumber, sentence } from '#lib/format.ts';
+  import { Card, confirm, Empty, Loaded, Status, Table, Time, toast } from '#lib/ui/index.ts';
   import FaultCount from './FaultCount.svelte';
   import { formatLag, watch } from './integrations';
 

@@ -1,7 +1,7 @@
 // What the parts of the Integrations page share.
-import { api } from '$lib/api';
-import { resource } from '$lib/api/resource.svelte';
-import { formatDuration, plural } from '$lib/format';
+import { api } from '#lib/api/index.ts';
+import { resource } from '#lib/api/resource.svelte.ts';
+import { formatDuration, plural } from '#lib/format.ts';
 
 const POLL_MS = 5000;
 

@@ -1,7 +1,7 @@
 <!-- Draws an article from its tokens. HTML in it is shown as text. -->
 <script lang="ts">
-  import { href } from '$lib/nav';
-  import { CodeBlock, Table } from '$lib/ui';
+  import { href } from '#lib/nav.ts';
+  import { CodeBlock, Table } from '#lib/ui/index.ts';
   import type { MarkedToken, Token, Tokens } from 'marked';
   import type { Article } from './article';
   import { plainHeading, settingAnchor, settingOf, targetOf } from './links';
@@ -13,12 +13,12 @@
 </script>
 
 {#snippet link(token: Tokens.Link, alone: boolean)}
-  {@const { kind, path } = targetOf(token.href, article.file)}
+  {const { kind, path } = $derived(targetOf(token.href, article.file))}
   {#if kind === 'source'}
     {@render content(token.tokens)} <span class="muted">(<code>{path}</code> in the source code)</span>
   {:else}
     <a
-      class:alone
+      class={{ alone }}
       href={kind === 'external' ? path : href(path)}
       rel={kind === 'page' ? undefined : 'external noreferrer'}
     >
@@ -30,15 +30,15 @@
 {#snippet list(token: Tokens.List)}
   <svelte:element this={token.ordered ? 'ol' : 'ul'} start={token.start || undefined}>
     {#each token.items as item (item)}
-      {@const setting = settingOf(item.raw)}
+      {const setting = $derived(settingOf(item.raw))}
       <li id={setting && settingAnchor(setting)}>{@render content(item.tokens)}</li>
     {/each}
   </svelte:element>
 {/snippet}
 
 {#snippet table(token: Tokens.Table)}
-  {@const titles = token.header.map(({ text }) => plainHeading(text))}
-  {@const columns = titles.map((title) => ({ label: title || 'subject', hidden: !title }))}
+  {const titles = $derived(token.header.map(({ text }) => plainHeading(text)))}
+  {const columns = $derived(titles.map((title) => ({ label: title || 'subject', hidden: !title })))}
   <div class="box">
     <Table label={titles.join(', ')} {columns} rows={token.rows}>
       {#snippet row(cells)}

@@ -1,5 +1,5 @@
 // Every link into and within the manual has a target, checked against the real `docs`.
-import { guidePath } from '$lib/shell/sections';
+import { guidePath } from '#lib/shell/sections.ts';
 import { walkTokens } from 'marked';
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';

@@ -1,5 +1,5 @@
 // Lists the places in the manual that the command palette finds.
-import type { Entry } from '$lib/shell/catalogue';
+import type { Entry } from '#lib/shell/catalogue.ts';
 import { anchorNamer, manualPath, plainHeading, settingAnchor, settingOf } from './links';
 
 const FOR_CONTRIBUTORS = /^\/manual\/internals\//;

@@ -1,10 +1,10 @@
 <!-- One ranking of the cardinality report. -->
 <script lang="ts">
-  import { formatNumber } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { truncate } from '$lib/search/row';
-  import Meter from '$lib/sites/Meter.svelte';
-  import { Card, Table, Text } from '$lib/ui';
+  import { formatNumber } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { truncate } from '#lib/search/row.ts';
+  import Meter from '#lib/sites/Meter.svelte';
+  import { Card, Table, Text } from '#lib/ui/index.ts';
   import type { Count } from './api';
 
   interface Props {

@@ -1,9 +1,9 @@
 <!-- Exemplars as links on top of a chart. The keyboard and screen readers use the table below the chart instead. -->
 <script lang="ts">
-  import { formatValue, type Unit } from '$lib/dashboards/units';
-  import { formatZoned } from '$lib/format';
-  import { preferences } from '$lib/preferences.svelte';
-  import { shortId, traceHref } from '$lib/traces/id';
+  import { formatValue, type Unit } from '#lib/dashboards/units.ts';
+  import { formatZoned } from '#lib/format.ts';
+  import { preferences } from '#lib/preferences.svelte.ts';
+  import { shortId, traceHref } from '#lib/traces/id.ts';
   import { thinOut, type Exemplar } from './exemplars';
 
   interface Props {
@@ -22,8 +22,8 @@
 
 <div aria-hidden="true" data-dense>
   {#each thinOut(exemplars, x, targetSize) as exemplar (exemplar)}
-    {@const { time, value, traceId, isOnAxis } = exemplar}
-    {@const level = isOnAxis && Number.isFinite(value) ? y(value) : bottom}
+    {const { time, value, traceId, isOnAxis } = $derived(exemplar)}
+    {const level = $derived(isOnAxis && Number.isFinite(value) ? y(value) : bottom)}
     <a
       href={traceHref(exemplar)}
       tabindex="-1"

@@ -1,11 +1,11 @@
 <!-- All exemplars of a chart, the largest first, each with a link to its trace. -->
 <script lang="ts">
-  import { zoneName } from '$lib/time-zone';
-  import { formatValue, type Unit } from '$lib/dashboards/units';
-  import { plural } from '$lib/format';
-  import Disclosure from '$lib/incidents/Disclosure.svelte';
-  import { shortId, traceHref } from '$lib/traces/id';
-  import { Table, Time } from '$lib/ui';
+  import { zoneName } from '#lib/time-zone.ts';
+  import { formatValue, type Unit } from '#lib/dashboards/units.ts';
+  import { plural } from '#lib/format.ts';
+  import Disclosure from '#lib/incidents/Disclosure.svelte';
+  import { shortId, traceHref } from '#lib/traces/id.ts';
+  import { Table, Time } from '#lib/ui/index.ts';
   import type { Exemplar } from './exemplars';
 
   let { exemplars, unit }: { exemplars: Exemplar[]; unit: Unit } = $props();

@@ -1,8 +1,8 @@
 <!-- Lists the metrics with their type and help. The chosen one also shows its labels. -->
 <script lang="ts">
-  import { formatNumber, plural } from '$lib/format';
-  import { truncate } from '$lib/search/row';
-  import { Field, Text } from '$lib/ui';
+  import { formatNumber, plural } from '#lib/format.ts';
+  import { truncate } from '#lib/search/row.ts';
+  import { Field, Text } from '#lib/ui/index.ts';
   import { NAMES_MAX, type Metric, type Period } from './api';
   import { findMetrics } from './find';
   import MetricLabels from './MetricLabels.svelte';
@@ -41,7 +41,7 @@
 </div>
 <ul aria-label="Metrics" data-dense>
   {#each found.slice(0, shown) as metric (metric.name)}
-    {@const isOpen = metric.name === opened}
+    {const isOpen = $derived(metric.name === opened)}
     <li>
       <button class="metric" type="button" aria-expanded={isOpen} onclick={() => toggle(metric)}>
         <code><Text text={metric.name} /></code>

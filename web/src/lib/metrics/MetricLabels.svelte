@@ -2,10 +2,10 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { SvelteSet } from 'svelte/reactivity';
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatNumber } from '$lib/format';
-  import { truncate } from '$lib/search/row';
-  import { Loaded, Text } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatNumber } from '#lib/format.ts';
+  import { truncate } from '#lib/search/row.ts';
+  import { Loaded, Text } from '#lib/ui/index.ts';
   import { fetchLabels, fetchLabelValues, type Period } from './api';
   import { selectorOf } from './promql';
 
@@ -34,7 +34,7 @@
   <Loaded resource={labels}>
     {#snippet children(all)}
       {#each all as { name, values, more } (name)}
-        {@const isExpanded = expanded.has(name)}
+        {const isExpanded = $derived(expanded.has(name))}
         <div role="group" aria-label="Label {name}">
           <code><strong><Text text={name} /></strong></code>
           <span class="note">{formatNumber(values.length)}{more ? '+' : ''}</span>

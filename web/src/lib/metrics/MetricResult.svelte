@@ -1,15 +1,15 @@
 <!-- Draws the answer to PromQL queries as a chart, numbers or a table, with its warnings. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
-  import { resource } from '$lib/api/resource.svelte';
-  import BarChart from '$lib/dashboards/BarChart.svelte';
-  import BigNumbers from '$lib/dashboards/BigNumbers.svelte';
-  import { overrideColumns, overrideRows, overrideValues } from '$lib/dashboards/overrides';
-  import type { Display, MetricPanel } from '$lib/dashboards/schema';
-  import TimeSeries from '$lib/dashboards/TimeSeries.svelte';
-  import { formatResult, formatValue, type Unit } from '$lib/dashboards/units';
-  import { plural, sentence } from '$lib/format';
-  import { session } from '$lib/session.svelte';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import BarChart from '#lib/dashboards/BarChart.svelte';
+  import BigNumbers from '#lib/dashboards/BigNumbers.svelte';
+  import { overrideColumns, overrideRows, overrideValues } from '#lib/dashboards/overrides.ts';
+  import type { Display, MetricPanel } from '#lib/dashboards/schema.ts';
+  import TimeSeries from '#lib/dashboards/TimeSeries.svelte';
+  import { formatResult, formatValue, type Unit } from '#lib/dashboards/units.ts';
+  import { plural, sentence } from '#lib/format.ts';
+  import { session } from '#lib/session.svelte.ts';
   import type { Period } from './api';
   import { fetchExemplars } from './exemplars';
   import ExemplarTable from './ExemplarTable.svelte';
@@ -72,8 +72,8 @@
 {:else}
   <div class="padded stack">
     {#if type === 'number' || type === 'bar'}
-      {@const values = overrideValues(latestValues(answer), overrides)}
-      {@const shown = values.slice(0, VALUES_MAX[type])}
+      {const values = $derived(overrideValues(latestValues(answer), overrides))}
+      {const shown = $derived(values.slice(0, VALUES_MAX[type]))}
       {#if type === 'bar'}
         <BarChart bars={shown} {format} {display} />
       {:else}
@@ -81,7 +81,7 @@
       {/if}
       {#if shown.length < values.length}<p class="note">The largest {shown.length} of {values.length} series.</p>{/if}
     {:else if grid}
-      {@const chart = toChart(answer, grid)}
+      {const chart = $derived(toChart(answer, grid))}
       {#if chart.series.length > 0}
         <TimeSeries
           {label}

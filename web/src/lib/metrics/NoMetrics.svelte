@@ -1,9 +1,9 @@
 <!-- Says how metrics get here. -->
 <script lang="ts">
-  import { absoluteUrl } from '$lib/api';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { CodeBlock, Empty } from '$lib/ui';
+  import { absoluteUrl } from '#lib/api/index.ts';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { CodeBlock, Empty } from '#lib/ui/index.ts';
 
   let { title = 'No metrics in this time range' }: { title?: string } = $props();
 

@@ -1,10 +1,10 @@
 <!-- Edits the PromQL queries of a chart, each with its legend. -->
 <script lang="ts">
   import { tick, type Snippet } from 'svelte';
-  import { QUERIES_MAX, type MetricQuery } from '$lib/dashboards/schema';
-  import { coarseJson, type Context } from '$lib/dashboards/variables';
-  import QueryEditor from '$lib/search/QueryEditor.svelte';
-  import { Icon } from '$lib/ui';
+  import { QUERIES_MAX, type MetricQuery } from '#lib/dashboards/schema.ts';
+  import { coarseJson, type Context } from '#lib/dashboards/variables.ts';
+  import QueryEditor from '#lib/search/QueryEditor.svelte';
+  import { Icon } from '#lib/ui/index.ts';
   import { logql, promql } from './language';
 
   interface Props {

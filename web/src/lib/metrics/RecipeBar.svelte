@@ -1,8 +1,8 @@
 <!-- Changes a query by clicks: its figure, how its series are combined, and the labels that break it down. -->
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { resource } from '$lib/api/resource.svelte';
-  import { ErrorMessage, Field, Text } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { ErrorMessage, Field, Text } from '#lib/ui/index.ts';
   import { fetchLabels, type Period } from './api';
   import { selectorOf } from './promql';
   import { canCombine, COMBINATIONS, FIGURES, FIGURES_OF, isStructural, toggleLabel } from './recipe';

@@ -1,10 +1,10 @@
 <!-- Series as a table. A click on a heading sorts by its column. -->
 <script lang="ts">
-  import type { Thresholds } from '$lib/dashboards/schema';
-  import ThresholdMark from '$lib/dashboards/ThresholdMark.svelte';
-  import { levelOf } from '$lib/dashboards/thresholds';
-  import { truncate } from '$lib/search/row';
-  import { Icon, Text } from '$lib/ui';
+  import type { Thresholds } from '#lib/dashboards/schema.ts';
+  import ThresholdMark from '#lib/dashboards/ThresholdMark.svelte';
+  import { levelOf } from '#lib/dashboards/thresholds.ts';
+  import { truncate } from '#lib/search/row.ts';
+  import { Icon, Text } from '#lib/ui/index.ts';
   import { sortRows, type SeriesTable, type Sorting } from './series';
 
   let {
@@ -26,15 +26,15 @@
 </script>
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls, so the keyboard must reach it) -->
-<div class:tall role="region" aria-label={label} tabindex="0" data-dense>
+<div class={{ tall }} role="region" aria-label={label} tabindex="0" data-dense>
   <table>
     <thead>
       <tr>
         {#each table.columns as column, index (index)}
-          {@const order = sorting?.column === column.name ? sorting : undefined}
+          {const order = $derived(sorting?.column === column.name ? sorting : undefined)}
           <th
             scope="col"
-            class:num={column.numeric}
+            class={{ num: column.numeric }}
             aria-sort={order && (order.descending ? 'descending' : 'ascending')}
           >
             <button type="button" onclick={() => sortBy(column)}>
@@ -51,7 +51,7 @@
             {#if table.columns[index].numeric}<td class="num">
                 <ThresholdMark level={levelOf(number, thresholds)} /><Text {text} />
               </td>
-            {:else}<td class:long={text.length > 60}><Text text={truncate(text, LABEL_LENGTH_MAX)} /></td>{/if}
+            {:else}<td class={{ long: text.length > 60 }}><Text text={truncate(text, LABEL_LENGTH_MAX)} /></td>{/if}
           {/each}
         </tr>
       {/each}

@@ -1,7 +1,7 @@
 <!-- The warnings of an answer, such as those about missing nodes. -->
 <script lang="ts">
-  import { formatZoned, sentence } from '$lib/format';
-  import { Notice } from '$lib/ui';
+  import { formatZoned, sentence } from '#lib/format.ts';
+  import { Notice } from '#lib/ui/index.ts';
 
   let { warnings = [] }: { warnings?: string[] } = $props();
 

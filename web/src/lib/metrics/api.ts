@@ -1,5 +1,5 @@
 // The Prometheus API under `/api/v1`. Its shapes are Prometheus's, so they are not among the generated types.
-import { ApiError, request, type Params } from '$lib/api';
+import { ApiError, request, type Params } from '#lib/api/index.ts';
 import { isPlainLabel, selectorOf } from './promql';
 
 export type Labels = Record<string, string>;

@@ -1,8 +1,8 @@
 // Finds out what is being typed at the caret, and suggests metrics, functions, labels, values and durations for it.
-import type { Context } from '$lib/dashboards/variables';
-import { matching, type Suggestion } from '$lib/search/completion';
-import type { Token } from '$lib/search/lexer';
-import { truncate } from '$lib/search/row';
+import type { Context } from '#lib/dashboards/variables.ts';
+import { matching, type Suggestion } from '#lib/search/completion.ts';
+import type { Token } from '#lib/search/lexer.ts';
+import { truncate } from '#lib/search/row.ts';
 import { fetchLabels, fetchLabelValues, fetchMetrics } from './api';
 import { endOf, isClosedString, isMatchOperator, tokenize, unquote } from './lexer';
 import { escapeRegex, labelName, nameOf, quote, selectorOf, selectorsOf, writeSelector } from './promql';

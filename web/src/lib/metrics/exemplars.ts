@@ -1,5 +1,5 @@
 // Exemplars: single measurements of a series that name the trace in which they were taken.
-import { traceOf, type TraceReference } from '$lib/traces/id';
+import { traceOf, type TraceReference } from '#lib/traces/id.ts';
 import { post, type Labels } from './api';
 import type { MetricAnswer } from './load';
 

@@ -1,7 +1,7 @@
 // PromQL for the query editor.
-import { ApiError } from '$lib/api';
-import type { Context } from '$lib/dashboards/variables';
-import type { Language } from '$lib/search/language';
+import { ApiError } from '#lib/api/index.ts';
+import type { Context } from '#lib/dashboards/variables.ts';
+import type { Language } from '#lib/search/language.ts';
 import { post, readPosition } from './api';
 import { completer, positionAt, type Position } from './completion';
 import { endOf, tokenize } from './lexer';

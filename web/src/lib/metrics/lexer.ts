@@ -1,5 +1,5 @@
 // Splits PromQL into tokens for highlighting, completion and variables. It accepts any text: the node decides what is valid.
-import { tokenizeWith, type Rule, type Token } from '$lib/search/lexer';
+import { tokenizeWith, type Rule, type Token } from '#lib/search/lexer.ts';
 import { KEYWORDS } from './vocabulary';
 
 /** `$name` or `${name}`. */

@@ -1,9 +1,9 @@
 // Runs the queries of a chart or table: chooses the step, substitutes variables and gathers the answers.
-import { ApiError } from '$lib/api';
-import type { MetricQuery } from '$lib/dashboards/schema';
-import type { Context } from '$lib/dashboards/variables';
-import type { Row } from '$lib/search/row';
-import { parseDuration } from '$lib/time-range';
+import { ApiError } from '#lib/api/index.ts';
+import type { MetricQuery } from '#lib/dashboards/schema.ts';
+import type { Context } from '#lib/dashboards/variables.ts';
+import type { Row } from '#lib/search/row.ts';
+import { parseDuration } from '#lib/time-range.ts';
 import { post, type Labels, type Period, type QueryData, type Reply, type Sample } from './api';
 import { locateError } from './language';
 import { linesOf, queryLoki } from './loki';

@@ -1,5 +1,5 @@
 // The node's Loki API, for panels in LogQL.
-import type { Row } from '$lib/search/row';
+import type { Row } from '#lib/search/row.ts';
 import { post, type Labels, type Period, type QueryData } from './api';
 import { significantTokens } from './lexer';
 import type { Grid } from './load';

@@ -1,7 +1,7 @@
 // Unit tests of reading, completing and writing PromQL.
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { ApiError } from '$lib/api';
+import { ApiError } from '#lib/api/index.ts';
 import { positionAt } from './completion';
 import { locateError } from './language';
 import { tokenize } from './lexer';

@@ -1,6 +1,6 @@
 // Reads selectors from PromQL, and writes PromQL in which names and values stay text.
-import type { Unit } from '$lib/dashboards/units';
-import type { Token } from '$lib/search/lexer';
+import type { Unit } from '#lib/dashboards/units.ts';
+import type { Token } from '#lib/search/lexer.ts';
 import { endOf, isMatchOperator, significantTokens, unquote } from './lexer';
 import { AGGREGATIONS, KEYWORDS, takesLabels } from './vocabulary';
 

@@ -1,6 +1,6 @@
 // A recipe is a query made by clicks: a metric, a figure that suits its type, and labels to break it down by.
 // The query is the only state. It is a recipe for as long as some recipe writes exactly its text.
-import type { Unit } from '$lib/dashboards/units';
+import type { Unit } from '#lib/dashboards/units.ts';
 import type { Metric } from './api';
 import { significantTokens } from './lexer';
 import { guessUnit, labelName, nameOf, selectorsOf, writeSelector } from './promql';

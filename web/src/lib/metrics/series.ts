@@ -1,8 +1,8 @@
 // Turns the series of an answer into legend names, chart data and tables.
-import type { MetricPanel } from '$lib/dashboards/schema';
-import { sum, type TimeChart } from '$lib/dashboards/series';
-import { formatValue, type Unit } from '$lib/dashboards/units';
-import { formatTime } from '$lib/format';
+import type { MetricPanel } from '#lib/dashboards/schema.ts';
+import { sum, type TimeChart } from '#lib/dashboards/series.ts';
+import { formatValue, type Unit } from '#lib/dashboards/units.ts';
+import { formatTime } from '#lib/format.ts';
 import type { Labels, NativeHistogram, Sample } from './api';
 import type { Grid, MetricAnswer, MetricSeries } from './load';
 

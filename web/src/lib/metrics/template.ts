@@ -1,6 +1,6 @@
 // Substitutes variables into PromQL and LogQL. Values come from the URL and from labels, so they never change a query's structure.
-import { valuesOf, type Binding, type Context } from '$lib/dashboards/variables';
-import type { Token } from '$lib/search/lexer';
+import { valuesOf, type Binding, type Context } from '#lib/dashboards/variables.ts';
+import type { Token } from '#lib/search/lexer.ts';
 import { isClosedString, isMatchOperator, tokenize, unquote, VARIABLE } from './lexer';
 import { escapeRegex, isPlainLabel, quote } from './promql';
 

@@ -1,9 +1,10 @@
 // The state of the metrics page as URL parameters.
-import { QUERIES_MAX, type MetricPanel, type MetricQuery } from '$lib/dashboards/schema';
-import { UNIT_NAMES, type Unit } from '$lib/dashboards/units';
-import type { Context } from '$lib/dashboards/variables';
-import { href, type Params } from '$lib/nav';
-import { absoluteRange } from '$lib/search/url';
+import type { ReadonlyURL } from '$app/state';
+import { QUERIES_MAX, type MetricPanel, type MetricQuery } from '#lib/dashboards/schema.ts';
+import { UNIT_NAMES, type Unit } from '#lib/dashboards/units.ts';
+import type { Context } from '#lib/dashboards/variables.ts';
+import { href, type Params } from '#lib/nav.ts';
+import { absoluteRange } from '#lib/search/url.ts';
 import { expand } from './template';
 
 export const VIEWS = ['line', 'column', 'table'] as const;
@@ -18,7 +19,7 @@ export interface MetricsUrl {
 /** `q`, `q2`, `q3` and so on. */
 const SUFFIXES = Array.from({ length: QUERIES_MAX }, (_, index) => (index === 0 ? '' : String(index + 1)));
 
-export function readUrl({ searchParams }: URL): MetricsUrl {
+export function readUrl({ searchParams }: ReadonlyURL): MetricsUrl {
   const param = (name: string) => searchParams.get(name) ?? '';
   const queries = SUFFIXES.map((suffix) => ({ query: param(`q${suffix}`), legend: param(`legend${suffix}`) }));
   return {

@@ -1,5 +1,5 @@
 // What the warnings of an answer say about its completeness.
-import type { Envelope, MissingSite } from '$lib/search/query';
+import type { Envelope, MissingSite } from '#lib/search/query.ts';
 import type { MetricAnswer } from './load';
 
 /** The node begins every warning about missing samples with this. */

@@ -1,11 +1,11 @@
 <!-- One pack: its rules with their states, a button that turns them on, and its dashboard. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import { plural } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { rulePath, storeRules, type Rule } from '$lib/rules/api';
-  import { ErrorMessage, Status } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { plural } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { rulePath, storeRules, type Rule } from '#lib/rules/api.ts';
+  import { ErrorMessage, Status } from '#lib/ui/index.ts';
   import { stringify } from 'yaml';
   import type { Pack, ReadyRule } from './catalog';
 

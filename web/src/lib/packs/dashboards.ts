@@ -1,6 +1,6 @@
 // The built-in dashboards for nginx, SSH, PostgreSQL, Kubernetes and OpenTelemetry services.
-import type { Dashboard, EventPanel, MetricPanel } from '$lib/dashboards/schema';
-import type { Unit } from '$lib/dashboards/units';
+import type { Dashboard, EventPanel, MetricPanel } from '#lib/dashboards/schema.ts';
+import type { Unit } from '#lib/dashboards/units.ts';
 import * as filters from './filters';
 
 function panel(title: string, type: EventPanel['type'], width: number, query: string): EventPanel {

@@ -1,7 +1,7 @@
 // Finds out which kinds of data have arrived lately.
-import { fetchLabelValues } from '$lib/metrics/api';
-import { runQuery } from '$lib/search/query';
-import { session } from '$lib/session.svelte';
+import { fetchLabelValues } from '#lib/metrics/api.ts';
+import { runQuery } from '#lib/search/query.ts';
+import { session } from '#lib/session.svelte.ts';
 import type { Sign } from './catalog';
 
 const DAY_MS = 86_400_000;

@@ -1,10 +1,10 @@
 <!-- Edits how one user is reached: methods, their order for each severity, and quiet hours. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { capitalize } from '$lib/format';
-  import { Checkbox, ErrorMessage, Field, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { capitalize } from '#lib/format.ts';
+  import { Checkbox, ErrorMessage, Field, toast } from '#lib/ui/index.ts';
   import { untrack } from 'svelte';
   import { contactsRoute } from './api';
 

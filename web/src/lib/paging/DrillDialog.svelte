@@ -1,10 +1,10 @@
 <!-- Starts a fire drill, and opens its incident, whose timeline shows who is reached and how fast. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import type { DrillStatus } from '$lib/api/types';
-  import { navigate } from '$lib/nav';
-  import { Dialog, Field } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type { DrillStatus } from '#lib/api/types.ts';
+  import { navigate } from '#lib/nav.ts';
+  import { Dialog, Field } from '#lib/ui/index.ts';
 
   let { onclose }: { onclose: () => void } = $props();
 

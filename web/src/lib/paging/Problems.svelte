@@ -1,9 +1,9 @@
 <!-- What would keep this node from delivering a notification. -->
 <script lang="ts">
-  import type * as Api from '$lib/api/types';
-  import { capitalize } from '$lib/format';
-  import { readable } from '$lib/sites/text';
-  import { Notice, Text } from '$lib/ui';
+  import type * as Api from '#lib/api/types.ts';
+  import { capitalize } from '#lib/format.ts';
+  import { readable } from '#lib/sites/text.ts';
+  import { Notice, Text } from '#lib/ui/index.ts';
 
   let { routing }: { routing?: Api.RoutingStatus | null } = $props();
 </script>

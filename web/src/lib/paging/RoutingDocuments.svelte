@@ -1,14 +1,14 @@
 <!-- The documents of one kind, such as routes: their list, with the parameter `id` an editor, and with `new` a form. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import { mayRead, mayWrite } from '$lib/documents/access';
-  import { listDocuments, listKinds, type Summary } from '$lib/documents/api';
-  import DocumentEditor from '$lib/documents/DocumentEditor.svelte';
-  import { capitalize } from '$lib/format';
-  import DocumentForm from '$lib/forms/DocumentForm.svelte';
-  import { href, navigate } from '$lib/nav';
-  import { Card, Empty, Loaded, Status, Table, Text, Time } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { mayRead, mayWrite } from '#lib/documents/access.ts';
+  import { listDocuments, listKinds, type Summary } from '#lib/documents/api.ts';
+  import DocumentEditor from '#lib/documents/DocumentEditor.svelte';
+  import { capitalize } from '#lib/format.ts';
+  import DocumentForm from '#lib/forms/DocumentForm.svelte';
+  import { href, navigate } from '#lib/nav.ts';
+  import { Card, Empty, Loaded, Status, Table, Text, Time } from '#lib/ui/index.ts';
   import type { ComponentProps, Snippet } from 'svelte';
 
   /** The page of each kind. Its last segment is the kind's name. */

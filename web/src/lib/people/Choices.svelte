@@ -1,6 +1,6 @@
 <!-- A group of checkboxes that edits a list. -->
 <script lang="ts">
-  import { Checkbox } from '$lib/ui';
+  import { Checkbox } from '#lib/ui/index.ts';
 
   type Props = { legend: string; options: { value: string; label: string }[]; chosen: string[] };
   let { legend, options, chosen = $bindable() }: Props = $props();

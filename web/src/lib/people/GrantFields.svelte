@@ -1,7 +1,7 @@
 <!-- Form fields for a role and the events that it is limited to. -->
 <script lang="ts">
-  import MatchCount from '$lib/search/MatchCount.svelte';
-  import { Checkbox, Field } from '$lib/ui';
+  import MatchCount from '#lib/search/MatchCount.svelte';
+  import { Checkbox, Field } from '#lib/ui/index.ts';
   import Choices from './Choices.svelte';
   import { ROLES, takesScope, type GrantDraft } from './grant';
 

@@ -1,8 +1,8 @@
 <!-- Creates or edits a group: its role, its members and the provider's groups that map to it. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import { Dialog, Field } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { Dialog, Field } from '#lib/ui/index.ts';
   import { untrack } from 'svelte';
   import type { Group, User } from './api';
   import Choices from './Choices.svelte';

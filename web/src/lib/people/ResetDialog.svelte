@@ -1,7 +1,7 @@
 <!-- Confirms a password reset, which replaces the password with a new invitation. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import { Checkbox, Dialog } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { Checkbox, Dialog } from '#lib/ui/index.ts';
 
   type Props = { name: string; onreset: (removeSecondFactors: boolean) => Promise<unknown>; onclose: () => void };
   let { name, onreset, onclose }: Props = $props();

@@ -1,6 +1,6 @@
 <!-- Shows a secret that the node hands out only once. -->
 <script lang="ts">
-  import { CodeBlock, Dialog } from '$lib/ui';
+  import { CodeBlock, Dialog } from '#lib/ui/index.ts';
   import type { Snippet } from 'svelte';
 
   type Props = { title: string; label: string; secret: string; onclose: () => void; children: Snippet };

@@ -5,10 +5,10 @@
 </script>
 
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { action } from '$lib/api/resource.svelte';
-  import { ErrorMessage, Field, Status } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { ErrorMessage, Field, Status } from '#lib/ui/index.ts';
 
   let { ldap }: { ldap: boolean } = $props();
 

@@ -1,8 +1,8 @@
 <!-- Creates an API token. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import { Dialog, Field } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { Dialog, Field } from '#lib/ui/index.ts';
   import type { Token } from './api';
   import { toDraft, toRequest } from './grant';
   import GrantFields from './GrantFields.svelte';

@@ -1,9 +1,9 @@
 <!-- The menu of what an administrator can do to an account. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type { ErasedUser } from '$lib/api/types';
-  import { session } from '$lib/session.svelte';
-  import { confirm, Icon, Popover, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type { ErasedUser } from '#lib/api/types.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { confirm, Icon, Popover, toast } from '#lib/ui/index.ts';
   import { tick } from 'svelte';
   import type { User } from './api';
 
@@ -61,7 +61,7 @@
 </script>
 
 {#snippet item(label: string, run: () => unknown, danger = false)}
-  <button class="menu-item" class:danger type="button" onclick={() => choose(run)}>{label}</button>
+  <button class={['menu-item', { danger }]} type="button" onclick={() => choose(run)}>{label}</button>
 {/snippet}
 
 <Popover label="More actions for {name}" bare bind:open>

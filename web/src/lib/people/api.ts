@@ -1,7 +1,7 @@
 // Users, groups and tokens as the API describes them, and their lists, which follow changes on any node.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
-import { resource } from '$lib/api/resource.svelte';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
+import { resource } from '#lib/api/resource.svelte.ts';
 
 export type Grant = Api.Grant;
 

@@ -1,10 +1,10 @@
 <!-- Who a policy pages and when, as the node plans it for the text in the editor. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { capitalize, formatDuration } from '$lib/format';
-  import { debounced } from '$lib/incidents/debounced.svelte';
-  import { fromWall, zoneName } from '$lib/time-zone';
-  import { Card, ErrorMessage, Field, Status, Table, Time } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { capitalize, formatDuration } from '#lib/format.ts';
+  import { debounced } from '#lib/incidents/debounced.svelte.ts';
+  import { fromWall, zoneName } from '#lib/time-zone.ts';
+  import { Card, ErrorMessage, Field, Status, Table, Time } from '#lib/ui/index.ts';
   import { previewPolicy } from './api';
 
   let { text }: { text: string } = $props();

@@ -1,8 +1,8 @@
 <!-- Registers a passkey as a second factor. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { createPasskey } from '$lib/auth/passkey';
-  import { Field } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { createPasskey } from '#lib/auth/passkey.ts';
+  import { Field } from '#lib/ui/index.ts';
   import VerifyDialog from './VerifyDialog.svelte';
 
   let { ondone, onclose }: { ondone: (answer: { recovery_codes?: string[] }) => void; onclose: () => void } = $props();

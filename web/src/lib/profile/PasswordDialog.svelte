@@ -1,6 +1,6 @@
 <!-- Changes the user's own password. -->
 <script lang="ts">
-  import NewPassword from '$lib/auth/NewPassword.svelte';
+  import NewPassword from '#lib/auth/NewPassword.svelte';
   import VerifyDialog from './VerifyDialog.svelte';
 
   let { ondone, onclose }: { ondone: (answer: { recovery_codes?: string[] }) => void; onclose: () => void } = $props();

@@ -1,13 +1,13 @@
 <!-- The password, second factors and recovery codes of a local account. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import { passkeysSupported } from '$lib/auth/passkey';
-  import RecoveryCodes from '$lib/auth/RecoveryCodes.svelte';
-  import { plural } from '$lib/format';
-  import { session } from '$lib/session.svelte';
-  import { Card, Dialog, Loaded, Status, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { passkeysSupported } from '#lib/auth/passkey.ts';
+  import RecoveryCodes from '#lib/auth/RecoveryCodes.svelte';
+  import { plural } from '#lib/format.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Dialog, Loaded, Status, toast } from '#lib/ui/index.ts';
   import PasskeyDialog from './PasskeyDialog.svelte';
   import PasswordDialog from './PasswordDialog.svelte';
   import TotpDialog from './TotpDialog.svelte';
@@ -40,7 +40,7 @@
 </script>
 
 {#snippet button(label: string, next: Step, subject = '')}
-  <button class="button" class:danger={next.kind === 'remove'} type="button" onclick={() => (step = next)}>
+  <button class={['button', { danger: next.kind === 'remove' }]} type="button" onclick={() => (step = next)}>
     {label}{#if subject}<span class="sr-only">&nbsp;{subject}</span>{/if}
   </button>
 {/snippet}
@@ -80,7 +80,7 @@
           {#if !passkeyObstacle}{@render button('Add a passkey', { kind: 'passkey' })}{/if}
         </li>
         {#each passkeys as { id, label, host } (id)}
-          {@const name = label || 'Passkey'}
+          {const name = $derived(label || 'Passkey')}
           <li class="passkey">
             <div>{name} <span class="muted">for {host}</span></div>
             {@render button('Remove', { kind: 'remove', factor: id, name }, name)}

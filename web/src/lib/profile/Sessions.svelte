@@ -1,9 +1,9 @@
 <!-- The open sessions at a path of the API, each with a button that ends it. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action, resource } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { ErrorMessage, Loaded, Notice, Time, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { ErrorMessage, Loaded, Notice, Time, toast } from '#lib/ui/index.ts';
   import { describeClient, describeMethod } from './sessions';
 
   let { path }: { path: string } = $props();
@@ -20,7 +20,7 @@
     {#each warnings as warning (warning)}<Notice tone="warn">Warning: {warning}.</Notice>{/each}
     <ul aria-label="Sessions">
       {#each sessions as { id, method, started, ends, address, user_agent, current } (id)}
-        {@const client = describeClient(user_agent)}
+        {const client = $derived(describeClient(user_agent))}
         <li>
           <div>
             <strong title={user_agent}>{client}</strong>

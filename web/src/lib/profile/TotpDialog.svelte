@@ -1,10 +1,10 @@
 <!-- Sets up an authenticator app. Nothing changes until its first code is confirmed. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import type { TotpOffer } from '$lib/auth/credentials.svelte';
-  import TotpEnrollment from '$lib/auth/TotpEnrollment.svelte';
-  import { Dialog } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type { TotpOffer } from '#lib/auth/credentials.svelte.ts';
+  import TotpEnrollment from '#lib/auth/TotpEnrollment.svelte';
+  import { Dialog } from '#lib/ui/index.ts';
   import VerifyDialog from './VerifyDialog.svelte';
 
   let { ondone, onclose }: { ondone: (answer: { recovery_codes?: string[] }) => void; onclose: () => void } = $props();

@@ -1,10 +1,10 @@
 <!-- Posts a change of credentials, which the node accepts only with the current password and second factor. -->
 <script lang="ts" generics="T">
-  import { toApiError } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import { Credentials } from '$lib/auth/credentials.svelte';
-  import SecondFactor from '$lib/auth/SecondFactor.svelte';
-  import { Dialog, Field } from '$lib/ui';
+  import { toApiError } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { Credentials } from '#lib/auth/credentials.svelte.ts';
+  import SecondFactor from '#lib/auth/SecondFactor.svelte';
+  import { Dialog, Field } from '#lib/ui/index.ts';
   import type { Snippet } from 'svelte';
 
   type Props = {

@@ -1,14 +1,14 @@
 <!-- Runs a rule over stored events and shows what it would have found. Nothing is stored and nobody is notified. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { plural } from '$lib/format';
-  import EventLines from '$lib/incidents/EventLines.svelte';
-  import { describeLabels } from '$lib/incidents/labels';
-  import { href } from '$lib/nav';
-  import type { Row } from '$lib/search/row';
-  import { Card, ErrorMessage, Field, Notice, Text, Time } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { plural } from '#lib/format.ts';
+  import EventLines from '#lib/incidents/EventLines.svelte';
+  import { describeLabels } from '#lib/incidents/labels.ts';
+  import { href } from '#lib/nav.ts';
+  import type { Row } from '#lib/search/row.ts';
+  import { Card, ErrorMessage, Field, Notice, Text, Time } from '#lib/ui/index.ts';
   import { linkableQuery } from './api';
   import { RANGES } from './options';
 
@@ -38,7 +38,7 @@
   <ErrorMessage error={backtest.error} />
   <div class="stack" role="status">
     {#if last}
-      {@const { results, from: tested } = last}
+      {const { results, from: tested } = $derived(last)}
       {#if last.text !== text || tested !== from}
         <Notice>The rule or the time range has changed since this backtest.</Notice>
       {/if}
@@ -62,7 +62,7 @@
           </ul>
         {/if}
         {#if rows.length}
-          {@const q = linkableQuery(query)}
+          {const q = $derived(linkableQuery(query))}
           <div class="events"><EventLines {rows} query={q} /></div>
           {#if q}<a class="link" href={href('/search', { q, from: tested, to: 'now' })}>Open in Search</a>
           {:else if query}<p class="note">The rule’s filter is too long to open in Search.</p>{/if}

@@ -1,11 +1,11 @@
 <!-- Activates or deactivates the selected rules, or without a selection all that the filters match. -->
 <script lang="ts">
   import type { SvelteSet } from 'svelte/reactivity';
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { formatNumber, plural } from '$lib/format';
-  import { confirm, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { formatNumber, plural } from '#lib/format.ts';
+  import { confirm, toast } from '#lib/ui/index.ts';
   import type { Rule } from './api';
 
   let { rules, selected, onchange }: { rules: Rule[]; selected: SvelteSet<string>; onchange: () => Promise<void> } =
@@ -47,7 +47,7 @@
 </script>
 
 {#each switches as each (each.verb)}
-  {@const count = formatNumber(each.targets.length)}
+  {const count = $derived(formatNumber(each.targets.length))}
   {#if each.targets.length > (ticked.length > 0 ? 0 : 1)}
     <button type="button" class="button" aria-disabled={apply.busy} onclick={() => apply.run(each)}>
       {each.verb}

@@ -1,7 +1,7 @@
 <!-- Versions of a rule that were saved concurrently, side by side, with the lines that differ marked. -->
 <script lang="ts">
-  import { shortVersion } from '$lib/documents/api';
-  import { Card, Notice, Time } from '$lib/ui';
+  import { shortVersion } from '#lib/documents/api.ts';
+  import { Card, Notice, Time } from '#lib/ui/index.ts';
   import { type Version } from './api';
 
   type Props = { versions: Version[]; active: string | null; onload?: (text: string) => void };

@@ -1,8 +1,8 @@
 <!-- The link from a chart to the form for an alert on its query. It imports little, since Search loads it at once. -->
 <script lang="ts">
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Icon } from '$lib/ui';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Icon } from '#lib/ui/index.ts';
 
   interface Props {
     language: 'vql' | 'promql' | 'logql' | 'traceql';

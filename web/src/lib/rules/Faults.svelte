@@ -1,7 +1,7 @@
 <!-- Errors or warnings in rule files, each with its file and line. -->
 <script lang="ts">
-  import { sentence } from '$lib/format';
-  import { Status } from '$lib/ui';
+  import { sentence } from '#lib/format.ts';
+  import { Status } from '#lib/ui/index.ts';
   import type { Fault } from './api';
 
   let { faults, tone, title }: { faults: Fault[]; tone: 'bad' | 'warn'; title: string } = $props();

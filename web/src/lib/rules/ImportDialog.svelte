@@ -1,8 +1,8 @@
 <!-- Imports rule files: checks them first, then stores the valid ones and reports the rest. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import { formatNumber, plural } from '$lib/format';
-  import { Checkbox, Dialog, Icon } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { formatNumber, plural } from '#lib/format.ts';
+  import { Checkbox, Dialog, Icon } from '#lib/ui/index.ts';
   import { lintRules, storeRules, type Report, type Rule, type RuleText } from './api';
   import Faults from './Faults.svelte';
 
@@ -72,7 +72,7 @@
       <strong>Imported: {count('new')} new, {count('edited')} updated, {count('unchanged')} unchanged.</strong>
       {enable ? 'They apply from now on.' : 'New rules and versions are not active.'}
     {:else if report}
-      {@const updates = report.stored.filter(({ id }) => known.has(id)).length}
+      {const updates = $derived(report.stored.filter(({ id }) => known.has(id)).length)}
       <strong>{plural(report.stored.length, 'valid rule')} found.</strong>
       {#if updates}Already stored: {formatNumber(updates)}; each gets a new version if its text differs.{/if}
     {/if}
@@ -87,11 +87,10 @@
     {#if !imported}<Checkbox label="Activate the imported rules" bind:checked={enable} disabled={store.busy} />{/if}
   {/if}
   {#snippet footer()}
-    {@const ready = !imported && report?.stored.length}
+    {const ready = $derived(!imported && report?.stored.length)}
     <button
       type="button"
-      class="button"
-      class:primary={ready}
+      class={['button', { primary: ready }]}
       aria-disabled={store.busy}
       onclick={() => (ready ? store.run() : (open = false))}
     >

@@ -1,15 +1,15 @@
 <!-- An alert on stored samples: its series with the threshold, when each would have fired, and who would be told. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatDuration, plural } from '$lib/format';
-  import { zoomedPeriod } from '$lib/incidents/alert';
-  import { debounced } from '$lib/incidents/debounced.svelte';
-  import { describeLabels } from '$lib/incidents/labels';
-  import MetricResult from '$lib/metrics/MetricResult.svelte';
-  import { setParams } from '$lib/nav';
-  import { resolveTime } from '$lib/time-range';
-  import { Card, ErrorMessage, Notice, Text, Time } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatDuration, plural } from '#lib/format.ts';
+  import { zoomedPeriod } from '#lib/incidents/alert.ts';
+  import { debounced } from '#lib/incidents/debounced.svelte.ts';
+  import { describeLabels } from '#lib/incidents/labels.ts';
+  import MetricResult from '#lib/metrics/MetricResult.svelte';
+  import { setParams } from '#lib/nav.ts';
+  import { resolveTime } from '#lib/time-range.ts';
+  import { Card, ErrorMessage, Notice, Text, Time } from '#lib/ui/index.ts';
   import type { MetricForm } from './form';
   import { firingsOf, incidentLabels, loadHistory, scheduleOf } from './metric-backtest';
   import { thresholdOf, unitOfDraft, withFixedWindows } from './metric-draft';
@@ -57,7 +57,7 @@
   {/snippet}
   <ErrorMessage error={history.error} retry={history.error?.status === 400 ? undefined : history.reload} />
   {#if answer}
-    {@const { grid, series, warnings } = answer}
+    {const { grid, series, warnings } = $derived(answer)}
     <MetricResult
       label="Preview"
       type="line"
@@ -91,7 +91,7 @@
       {#if firings?.length}
         <ul aria-label="Times at which it would have fired">
           {#each firings.slice(0, shown) as firing, index (index)}
-            {@const labels = Object.entries(firing.labels).filter(([name]) => name !== '__name__')}
+            {const labels = $derived(Object.entries(firing.labels).filter(([name]) => name !== '__name__'))}
             <li>
               <Time value={firing.from + offset} />,
               {firing.to === undefined ? 'still firing at the end' : `for ${formatDuration(firing.to - firing.from)}`}

@@ -1,10 +1,10 @@
 <!-- The fields of an alert on metrics. -->
 <script lang="ts">
-  import { formatValue } from '$lib/dashboards/units';
-  import { promql } from '$lib/metrics/language';
-  import { href } from '$lib/nav';
-  import QueryEditor from '$lib/search/QueryEditor.svelte';
-  import { Field } from '$lib/ui';
+  import { formatValue } from '#lib/dashboards/units.ts';
+  import { promql } from '#lib/metrics/language.ts';
+  import { href } from '#lib/nav.ts';
+  import QueryEditor from '#lib/search/QueryEditor.svelte';
+  import { Field } from '#lib/ui/index.ts';
   import { COMPARISONS, thresholdOf, unitOfDraft, type MetricDraft } from './metric-draft';
   import { DURATIONS, including, labelOf, LEVELS } from './options';
   import { exampleThreshold } from './threshold';

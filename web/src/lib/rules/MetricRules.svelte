@@ -1,10 +1,10 @@
 <!-- The alerting and recording rules of a Prometheus rule file, with the result of their last evaluation. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatDuration, formatNumber, sentence } from '$lib/format';
-  import { fetchRuleGroups, hasHappened, type MetricRule } from '$lib/metrics/api';
-  import { href } from '$lib/nav';
-  import { Card, Loaded, Status, Table, Text, Time, type Tone } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatDuration, formatNumber, sentence } from '#lib/format.ts';
+  import { fetchRuleGroups, hasHappened, type MetricRule } from '#lib/metrics/api.ts';
+  import { href } from '#lib/nav.ts';
+  import { Card, Loaded, Status, Table, Text, Time, type Tone } from '#lib/ui/index.ts';
 
   let { file }: { file: string } = $props();
 
@@ -33,7 +33,7 @@
         {#snippet actions()}<span class="note">Every {formatDuration(interval * 1000)}</span>{/snippet}
         <Table label="Rules of the group {name}" columns={COLUMNS} rows={rules}>
           {#snippet row(rule)}
-            {@const { tone, label } = stateOf(rule)}
+            {const { tone, label } = $derived(stateOf(rule))}
             <th scope="row">
               <a class="link" href={href('/explore', { q: rule.query })}><Text text={rule.name} /></a>
             </th>

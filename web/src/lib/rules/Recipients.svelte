@@ -1,13 +1,13 @@
 <!-- Whom today's routes would tell of a rule's incidents. The node routes their labels, and sends nothing. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import type { Destinations, DestinationStatus, Receivers } from '$lib/api/types';
-  import { debounced } from '$lib/incidents/debounced.svelte';
-  import type { Labels } from '$lib/metrics/api';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Card, Loaded, Notice, Text } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type { Destinations, DestinationStatus, Receivers } from '#lib/api/types.ts';
+  import { debounced } from '#lib/incidents/debounced.svelte.ts';
+  import type { Labels } from '#lib/metrics/api.ts';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Loaded, Notice, Text } from '#lib/ui/index.ts';
 
   interface Props {
     /** The labels of each incident that the rule may open. */
@@ -51,7 +51,7 @@
 <Card title="Who is told">
   <Loaded resource={routed}>
     {#snippet children(all)}
-      {@const untold = all.filter((names) => names.length === 0).length}
+      {const untold = $derived(all.filter((names) => names.length === 0).length)}
       {#each new Set(all.flat()) as name (name)}
         <p><Text text={name} />{share(all.filter((names) => names.includes(name)).length, all.length)}.</p>
       {/each}

@@ -1,8 +1,8 @@
 <!-- A rule as a form or as YAML, beside its backtest. Both edit the same text. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
-  import YamlEditor from '$lib/documents/YamlEditor.svelte';
-  import { Card, Field, Notice, Tabs, Text } from '$lib/ui';
+  import YamlEditor from '#lib/documents/YamlEditor.svelte';
+  import { Card, Field, Notice, Tabs, Text } from '#lib/ui/index.ts';
   import Backtest from './Backtest.svelte';
   import { groupFields, idOf } from './draft';
   import { asText, openForm, textOf, type Form } from './form';
@@ -88,7 +88,7 @@
       {#if form.kind === 'events'}<RulePreview draft={form.draft} />{/if}
       <Backtest {text} />
       {#if form.kind === 'events'}
-        {@const { title, level } = form.draft}
+        {const { title, level } = $derived(form.draft)}
         <Recipients
           incidents={[{ alertname: title, severity: level, rule: id ?? (form.source?.id || idOf(title)) }]}
           unknownLabels={[...new Set(['host', ...groupFields(form.draft)])]}

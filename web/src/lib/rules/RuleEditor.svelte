@@ -2,13 +2,13 @@
 <script lang="ts">
   import { tick, untrack } from 'svelte';
   import { page } from '$app/state';
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import type { RulesStored } from '$lib/api/types';
-  import { guardUnsaved } from '$lib/documents/unsaved';
-  import { keepOnSignIn, setParams } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { confirm, ErrorMessage, Notice, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type { RulesStored } from '#lib/api/types.ts';
+  import { guardUnsaved } from '#lib/documents/unsaved.ts';
+  import { keepOnSignIn, setParams } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { confirm, ErrorMessage, Notice, toast } from '#lib/ui/index.ts';
   import { rulePath, type RuleDetails } from './api';
   import Conflict from './Conflict.svelte';
   import Faults from './Faults.svelte';
@@ -93,7 +93,7 @@
   <Faults faults={warnings} tone="warn" title="Saved with warnings" />
   <ErrorMessage error={save.error} />
   {#if canEdit}
-    {@const idle = !needsSaving || save.busy}
+    {const idle = $derived(!needsSaving || save.busy)}
     <div class="row">
       <button class="button primary" aria-disabled={idle}>Save and activate</button>
       <button name="save-only" class="button" aria-disabled={idle}>Save only</button>

@@ -1,9 +1,9 @@
 <!-- The fields of a window rule. -->
 <script lang="ts">
-  import { capitalize, plural } from '$lib/format';
-  import { vql } from '$lib/search/language';
-  import QueryEditor from '$lib/search/QueryEditor.svelte';
-  import { Field } from '$lib/ui';
+  import { capitalize, plural } from '#lib/format.ts';
+  import { vql } from '#lib/search/language.ts';
+  import QueryEditor from '#lib/search/QueryEditor.svelte';
+  import { Field } from '#lib/ui/index.ts';
   import {
     ANOMALIES,
     describeMeasure,

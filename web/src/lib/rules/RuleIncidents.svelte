@@ -1,12 +1,12 @@
 <!-- A rule's latest incidents, updated live. Without any, it explains when the first one will appear. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { plural } from '$lib/format';
-  import { listIncidents } from '$lib/incidents/api';
-  import IncidentList from '$lib/incidents/IncidentList.svelte';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Card, Empty, Loaded, Time } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { plural } from '#lib/format.ts';
+  import { listIncidents } from '#lib/incidents/api.ts';
+  import IncidentList from '#lib/incidents/IncidentList.svelte';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Empty, Loaded, Time } from '#lib/ui/index.ts';
   import { isMetricFile, type RuleDetails } from './api';
   import { eventsNeeded } from './draft';
   import TestEvent from './TestEvent.svelte';

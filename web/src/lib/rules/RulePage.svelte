@@ -1,12 +1,12 @@
 <!-- One rule: its state, incidents, editor, backtest and history. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action, resource } from '$lib/api/resource.svelte';
-  import { sentence } from '$lib/format';
-  import IncidentSeverity from '$lib/incidents/IncidentSeverity.svelte';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { confirm, Empty, ErrorMessage, Loaded, Notice, Page, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import { sentence } from '#lib/format.ts';
+  import IncidentSeverity from '#lib/incidents/IncidentSeverity.svelte';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { confirm, Empty, ErrorMessage, Loaded, Notice, Page, toast } from '#lib/ui/index.ts';
   import { getRule, isMetricFile, rulePath, severityOf } from './api';
   import MetricRules from './MetricRules.svelte';
   import RuleEditor from './RuleEditor.svelte';

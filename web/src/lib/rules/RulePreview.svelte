@@ -1,13 +1,13 @@
 <!-- What a drafted rule measures, drawn from stored events with its threshold. It warns of fields that no event has. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { loadResult } from '$lib/dashboards/load';
-  import PanelResult from '$lib/dashboards/PanelResult.svelte';
-  import { debounced } from '$lib/incidents/debounced.svelte';
-  import { runQuery } from '$lib/search/query';
-  import { fieldName, withPipe } from '$lib/search/vql';
-  import { parseDuration } from '$lib/time-range';
-  import { Card, Notice } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { loadResult } from '#lib/dashboards/load.ts';
+  import PanelResult from '#lib/dashboards/PanelResult.svelte';
+  import { debounced } from '#lib/incidents/debounced.svelte.ts';
+  import { runQuery } from '#lib/search/query.ts';
+  import { fieldName, withPipe } from '#lib/search/vql.ts';
+  import { parseDuration } from '#lib/time-range.ts';
+  import { Card, Notice } from '#lib/ui/index.ts';
   import { describeMeasure, groupFields, learns, needsField, type Draft } from './draft';
 
   let { draft }: { draft: Draft } = $props();

@@ -1,6 +1,6 @@
 <!-- Whether a rule is active, and whether its latest text is the active one. -->
 <script lang="ts">
-  import { Status } from '$lib/ui';
+  import { Status } from '#lib/ui/index.ts';
   import type { Rule } from './api';
 
   let { rule }: { rule: Rule } = $props();

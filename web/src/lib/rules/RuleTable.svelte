@@ -1,11 +1,11 @@
 <!-- One page of the rule list. -->
 <script lang="ts">
   import type { SvelteSet } from 'svelte/reactivity';
-  import { sentence } from '$lib/format';
-  import IncidentSeverity from '$lib/incidents/IncidentSeverity.svelte';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Table, Time, Text } from '$lib/ui';
+  import { sentence } from '#lib/format.ts';
+  import IncidentSeverity from '#lib/incidents/IncidentSeverity.svelte';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Table, Time, Text } from '#lib/ui/index.ts';
   import { isMetricFile, rulePath, severityOf, type Rule } from './api';
   import RuleState from './RuleState.svelte';
   import RuleToggle from './RuleToggle.svelte';
@@ -27,7 +27,7 @@
 
 <Table label="Rules" {columns} rows={rules} key={(rule) => rule.id} hasDetail={(rule) => rule.problems.length > 0}>
   {#snippet row(rule)}
-    {@const match = lastMatch(rule.id)}
+    {const match = $derived(lastMatch(rule.id))}
     <th scope="row">
       <div>
         {#if canEdit}<label>

@@ -1,8 +1,8 @@
 <!-- Activates a rule's latest version, or deactivates the rule after a confirmation. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import { confirm, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { confirm, toast } from '#lib/ui/index.ts';
   import { rulePath, type Rule } from './api';
 
   type Props = { rule: Rule; enable?: boolean; label?: string; onchange: () => Promise<void> };

@@ -1,11 +1,11 @@
 <!-- Triggers a rule by sending copies of its latest matching event, since rules never look at earlier events. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import { plural } from '$lib/format';
-  import { runQuery } from '$lib/search/query';
-  import { fieldsOf, truncate, type Row } from '$lib/search/row';
-  import { CodeBlock, Dialog, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { plural } from '#lib/format.ts';
+  import { runQuery } from '#lib/search/query.ts';
+  import { fieldsOf, truncate, type Row } from '#lib/search/row.ts';
+  import { CodeBlock, Dialog, toast } from '#lib/ui/index.ts';
 
   let { query, count }: { query: string; count: number } = $props();
 

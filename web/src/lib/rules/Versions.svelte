@@ -1,10 +1,10 @@
 <!-- The history of a rule, newest first. -->
 <script lang="ts">
-  import { shortVersion } from '$lib/documents/api';
-  import { formatTime } from '$lib/format';
-  import Disclosure from '$lib/incidents/Disclosure.svelte';
-  import { session } from '$lib/session.svelte';
-  import { Card, CodeBlock } from '$lib/ui';
+  import { shortVersion } from '#lib/documents/api.ts';
+  import { formatTime } from '#lib/format.ts';
+  import Disclosure from '#lib/incidents/Disclosure.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, CodeBlock } from '#lib/ui/index.ts';
   import { type RuleDetails, type Version } from './api';
 
   let { rule, onload }: { rule: RuleDetails; onload: (text: string) => void } = $props();

@@ -1,6 +1,6 @@
 // Types and requests for detection rules.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
 
 export type Fault = Api.RuleFault;
 export type RuleText = Api.RuleText;

@@ -1,5 +1,5 @@
 // Turns a search query and a small form into a threshold rule in YAML.
-import { stagesOf } from '$lib/dashboards/aggregation';
+import { stagesOf } from '#lib/dashboards/aggregation.ts';
 
 export type Draft = {
   title: string;

@@ -1,5 +1,6 @@
 // The filters of the rule list.
-import { capitalize, formatNumber } from '$lib/format';
+import type { ReadonlyURLSearchParams } from '$app/state';
+import { capitalize, formatNumber } from '#lib/format.ts';
 import { isMetricFile, severityOf, type Rule } from './api';
 
 export const needsAttention = (rule: Rule) => rule.problems.length > 0 || rule.latest > 1;
@@ -30,7 +31,7 @@ export function tacticOptions(rules: Rule[]): { value: string; label: string }[]
   }));
 }
 
-export function filterRules(rules: Rule[], params: URLSearchParams): Rule[] {
+export function filterRules(rules: Rule[], params: ReadonlyURLSearchParams): Rule[] {
   const state = STATES.find(({ value }) => value === params.get('state')) ?? STATES[0];
   const [severity, tactic] = [params.get('severity'), params.get('tactic')];
   const words = (params.get('q') ?? '').toLowerCase().split(' ');

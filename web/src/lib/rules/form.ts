@@ -1,5 +1,5 @@
 // Opens the text of a rule in a form, and writes back only what was changed there, so that the rest stays as it is.
-import { Draft as YamlDraft, isRecord, Literal, pathOf, type Written } from '$lib/forms/draft';
+import { Draft as YamlDraft, isRecord, Literal, pathOf, type Written } from '#lib/forms/draft.ts';
 import { conditionOf, groupFields, readCondition, slides, toYaml, type Draft } from './draft';
 import { expressionOf, splitCondition, toMetricYaml, unitOfMessage, type MetricDraft } from './metric-draft';
 

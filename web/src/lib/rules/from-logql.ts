@@ -1,8 +1,8 @@
 // Rules do not run LogQL, so the query of a Loki panel is restated in VQL, as far as it only selects and counts lines.
-import { significantTokens, unquote } from '$lib/metrics/lexer';
-import { escapeRegex } from '$lib/metrics/promql';
-import type { Token } from '$lib/search/lexer';
-import { fieldName, quote } from '$lib/search/vql';
+import { significantTokens, unquote } from '#lib/metrics/lexer.ts';
+import { escapeRegex } from '#lib/metrics/promql.ts';
+import type { Token } from '#lib/search/lexer.ts';
+import { fieldName, quote } from '#lib/search/vql.ts';
 
 /** Labels that Loki's API derives from these fields. */
 const FIELDS = new Map([

@@ -1,7 +1,14 @@
 // Proposes a rule for a search: its filter, and what its `stats` measures, by which fields and in which window.
-import { aggregationOf, stagesOf, stepOf, unquoted, type Aggregation, type Measure } from '$lib/dashboards/aggregation';
-import { capitalize } from '$lib/format';
-import { truncate } from '$lib/search/row';
+import {
+  aggregationOf,
+  stagesOf,
+  stepOf,
+  unquoted,
+  type Aggregation,
+  type Measure,
+} from '#lib/dashboards/aggregation.ts';
+import { capitalize } from '#lib/format.ts';
+import { truncate } from '#lib/search/row.ts';
 import { describeMeasure, filterOf, learns, type Draft } from './draft';
 
 const WINDOW_MIN = 10_000;

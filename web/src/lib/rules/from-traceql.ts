@@ -1,5 +1,5 @@
 // Rules do not run TraceQL, so the latency of a trace search is restated with the metrics that nodes derive from spans.
-import { quote, writeSelector } from '$lib/metrics/promql';
+import { quote, writeSelector } from '#lib/metrics/promql.ts';
 
 const LABELS = new Map([
   ['resource.service.name', 'service'],

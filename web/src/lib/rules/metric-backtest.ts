@@ -1,9 +1,9 @@
 // Loads the values that an alert on metrics would have seen, and judges each series by them.
-import { post, type Labels, type Period, type QueryData } from '$lib/metrics/api';
-import { seriesOf, type Grid, type MetricAnswer } from '$lib/metrics/load';
-import { numberOf } from '$lib/metrics/series';
-import { withoutPosition } from '$lib/metrics/warnings';
-import { parseDuration } from '$lib/time-range';
+import { post, type Labels, type Period, type QueryData } from '#lib/metrics/api.ts';
+import { seriesOf, type Grid, type MetricAnswer } from '#lib/metrics/load.ts';
+import { numberOf } from '#lib/metrics/series.ts';
+import { withoutPosition } from '#lib/metrics/warnings.ts';
+import { parseDuration } from '#lib/time-range.ts';
 import { asMapping, asText, type MetricForm } from './form';
 import { COMPARISONS, routedSeverity, thresholdOf, type MetricDraft } from './metric-draft';
 import { evaluationGrid, replay, type Timing } from './replay';

@@ -1,9 +1,9 @@
 // The values of the form for an alert on metrics, and the rule that they make.
-import { UNIT_NAMES, type Unit } from '$lib/dashboards/units';
-import { toYaml } from '$lib/forms/draft';
-import { significantTokens, tokenize } from '$lib/metrics/lexer';
-import { guessUnit, selectorsOf, splitThreshold } from '$lib/metrics/promql';
-import { expand } from '$lib/metrics/template';
+import { UNIT_NAMES, type Unit } from '#lib/dashboards/units.ts';
+import { toYaml } from '#lib/forms/draft.ts';
+import { significantTokens, tokenize } from '#lib/metrics/lexer.ts';
+import { guessUnit, selectorsOf, splitThreshold } from '#lib/metrics/promql.ts';
+import { expand } from '#lib/metrics/template.ts';
 import { idOf } from './draft';
 import { parseThreshold, writeThreshold } from './threshold';
 

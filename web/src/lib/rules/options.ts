@@ -1,6 +1,6 @@
 // The lists that the forms and backtests of rules share.
-import { capitalize } from '$lib/format';
-import { SEVERITIES } from '$lib/incidents/api';
+import { capitalize } from '#lib/format.ts';
+import { SEVERITIES } from '#lib/incidents/api.ts';
 
 export type Options = { value: string; label: string }[];
 

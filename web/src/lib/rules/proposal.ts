@@ -1,5 +1,6 @@
 // Proposes a new rule from the address of `/rules/new`, and says where it differs from the chart that it comes from.
-import { UNIT_NAMES } from '$lib/dashboards/units';
+import type { ReadonlyURLSearchParams } from '$app/state';
+import { UNIT_NAMES } from '#lib/dashboards/units.ts';
 import type { EventForm, MetricForm } from './form';
 import { vqlOfLogql } from './from-logql';
 import { draftOf } from './from-search';
@@ -17,14 +18,14 @@ interface Proposal {
   remarks: Remark[];
 }
 
-function proposeForMetrics(query: string, params: URLSearchParams): Proposal {
+function proposeForMetrics(query: string, params: ReadonlyURLSearchParams): Proposal {
   const unit = UNIT_NAMES.find((name) => name === params.get('unit'));
   const draft = metricDraftOf(query, params.get('chart') ?? undefined, unit);
   const text = 'The chart adapts the window of this query to its time range. The alert always looks back 5 minutes.';
   return { form: { kind: 'metrics', draft }, remarks: withFixedWindows(query) === query ? [] : [{ text }] };
 }
 
-function proposeForEvents(query: string, params: URLSearchParams): Proposal {
+function proposeForEvents(query: string, params: ReadonlyURLSearchParams): Proposal {
   const { draft, dropped } = draftOf(query);
   draft.title = params.get('chart') ?? draft.title;
   const remarks: Remark[] = [];
@@ -38,7 +39,7 @@ function proposeForEvents(query: string, params: URLSearchParams): Proposal {
   return { form: { kind: 'events', draft }, remarks };
 }
 
-function proposeForLogql(code: string, params: URLSearchParams): Proposal {
+function proposeForLogql(code: string, params: ReadonlyURLSearchParams): Proposal {
   const { query, whole } = vqlOfLogql(code);
   const { form, remarks } = proposeForEvents(query, params);
   const text = whole
@@ -47,7 +48,7 @@ function proposeForLogql(code: string, params: URLSearchParams): Proposal {
   return { form, remarks: [{ text, code, tone: whole ? undefined : 'warn' }, ...remarks] };
 }
 
-function proposeForTraceql(traceql: string, params: URLSearchParams): Proposal {
+function proposeForTraceql(traceql: string, params: ReadonlyURLSearchParams): Proposal {
   const { query, dropped } = promqlOfTraceql(traceql);
   const remarks: Remark[] = [
     { text: 'For each service, the alert watches the 95th percentile of its spans’ durations.' },
@@ -65,7 +66,7 @@ const PROPOSERS = new Map([
   ['traceql', proposeForTraceql],
 ]);
 
-export function propose(query: string, params: URLSearchParams): Proposal {
+export function propose(query: string, params: ReadonlyURLSearchParams): Proposal {
   const proposer = PROPOSERS.get(params.get('language') ?? '') ?? proposeForEvents;
   const proposal = proposer(query, params);
   // The address may set any field, as it does after a sign-in.

@@ -1,6 +1,6 @@
 // Replays an alert on stored samples. It follows the node's lifecycle of alerts (`alerts/lifecycle`).
-import type { Period } from '$lib/metrics/api';
-import type { Grid } from '$lib/metrics/load';
+import type { Period } from '#lib/metrics/api.ts';
+import type { Grid } from '#lib/metrics/load.ts';
 
 /** A rule's `for`, `keep_firing_for` and `flap_window`, in milliseconds. */
 export interface Timing {

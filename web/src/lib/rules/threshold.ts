@@ -1,5 +1,5 @@
 // Reads and writes a threshold as people write it and as a chart's axis shows it: `500ms`, `10 GiB`, `90%`.
-import { formatIn, MULTIPLES, type Unit } from '$lib/dashboards/units';
+import { formatIn, MULTIPLES, type Unit } from '#lib/dashboards/units.ts';
 
 const NUMBER_AND_SUFFIX = /^([-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?)\s*(.*)$/i;
 const DECIMAL_BYTES = ['kB', 'MB', 'GB', 'TB'].map((suffix, index) => ({

@@ -1,8 +1,8 @@
 <!-- Shifts as one row for each day. Dragging selects hours, a click selects a shift, and a day's button the day. -->
 <script lang="ts">
-  import type { ScheduleShifts } from '$lib/api/types';
-  import { toWall } from '$lib/time-zone';
-  import { now } from '$lib/ui';
+  import type { ScheduleShifts } from '#lib/api/types.ts';
+  import { toWall } from '#lib/time-zone.ts';
+  import { now } from '#lib/ui/index.ts';
   import { names } from './api';
   import { HOUR, showDate, showTime, spanOf, within, type Day, type Span } from './calendar';
 
@@ -82,12 +82,12 @@
   {/each}
 {/snippet}
 
-<div class="calendar" class:editable={onselect}>
+<div class={['calendar', { editable: onselect }]}>
   <div class="hours note" aria-hidden="true">
     {#each ['00', '06', '12', '18'] as hour (hour)}<span>{hour}:00</span>{/each}
   </div>
   {#each days as day, row (row)}
-    {@const date = showDate(day.date)}
+    {const date = $derived(showDate(day.date))}
     {#if onselect}
       <button class="button ghost date" aria-label="Override {date}" onclick={() => onselect(day)}>{date}</button>
     {:else}
@@ -95,10 +95,9 @@
     {/if}
     <div class="track" role="group" aria-label={date} bind:this={tracks[row]} onpointerdown={press}>
       {#each within(day, shifts) as { from, to, people } (from)}
-        {@const times = `${clock(from, day)}–${clock(to, day)}`}
+        {const times = $derived(`${clock(from, day)}–${clock(to, day)}`)}
         <div
-          class="shift"
-          class:gap={!people.length}
+          class={['shift', { gap: !people.length }]}
           title="{names(people)} {times}"
           style:left={percent(from - day.from, day)}
           style:width={percent(to - from, day)}

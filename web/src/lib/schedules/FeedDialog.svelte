@@ -1,9 +1,9 @@
 <!-- Shows or revokes the URL at which a calendar app finds a person's shifts. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import type { CalendarFeed } from '$lib/api/types';
-  import { session } from '$lib/session.svelte';
-  import { CodeBlock, Dialog, Field, toast } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type { CalendarFeed } from '#lib/api/types.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { CodeBlock, Dialog, Field, toast } from '#lib/ui/index.ts';
   import { getFeed, revokeFeed } from './api';
 
   let { onclose }: { onclose: () => void } = $props();

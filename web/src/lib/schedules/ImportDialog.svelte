@@ -1,8 +1,8 @@
 <!-- Creates or replaces a schedule from files, with a preview of the result. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import type { ScheduleImported } from '$lib/api/types';
-  import { Checkbox, CodeBlock, Dialog, Field } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type { ScheduleImported } from '#lib/api/types.ts';
+  import { Checkbox, CodeBlock, Dialog, Field } from '#lib/ui/index.ts';
   import { importSchedule } from './api';
   import SuggestingField from './SuggestingField.svelte';
   import Warnings from './Warnings.svelte';

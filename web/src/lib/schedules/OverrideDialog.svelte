@@ -1,9 +1,9 @@
 <!-- Adds an override for a span that was selected in the calendar. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import type { OverridesChanged } from '$lib/api/types';
-  import { fromWall, toWall } from '$lib/time-zone';
-  import { Dialog, Field } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type { OverridesChanged } from '#lib/api/types.ts';
+  import { fromWall, toWall } from '#lib/time-zone.ts';
+  import { Dialog, Field } from '#lib/ui/index.ts';
   import { addOverride, isoSpan } from './api';
   import { type Span } from './calendar';
   import SuggestingField from './SuggestingField.svelte';

@@ -1,13 +1,13 @@
 <!-- Two weeks of one schedule, with its overrides and the ways to change them. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { action, resource } from '$lib/api/resource.svelte';
-  import type { OverridesChanged, ScheduleOverride, ScheduleStatus } from '$lib/api/types';
-  import { documentPath } from '$lib/documents/api';
-  import { href, setParams } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { addDays, currentZone, knownZone, toWall } from '$lib/time-zone';
-  import { Card, confirm, ErrorMessage, Field, Loaded, now, Table, toast } from '$lib/ui';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import type { OverridesChanged, ScheduleOverride, ScheduleStatus } from '#lib/api/types.ts';
+  import { documentPath } from '#lib/documents/api.ts';
+  import { href, setParams } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { addDays, currentZone, knownZone, toWall } from '#lib/time-zone.ts';
+  import { Card, confirm, ErrorMessage, Field, Loaded, now, Table, toast } from '#lib/ui/index.ts';
   import { describeOverride, getShifts, removeOverride } from './api';
   import { daysFrom, HOUR, isDate, showTime, type Span } from './calendar';
   import Calendar from './Calendar.svelte';

@@ -1,7 +1,7 @@
 <!-- A text field with suggestions, which also accepts other values. -->
 <script lang="ts">
   import type { ComponentProps } from 'svelte';
-  import { Field } from '$lib/ui';
+  import { Field } from '#lib/ui/index.ts';
 
   let {
     value = $bindable(),

@@ -1,9 +1,9 @@
 <!-- Swaps one shift of each of two people. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import type { OverridesChanged } from '$lib/api/types';
-  import { fromWall } from '$lib/time-zone';
-  import { Dialog, Field } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type { OverridesChanged } from '#lib/api/types.ts';
+  import { fromWall } from '#lib/time-zone.ts';
+  import { Dialog, Field } from '#lib/ui/index.ts';
   import { swapShifts } from './api';
 
   interface Props {

@@ -1,6 +1,6 @@
 <!-- What the node has warned of after a change. A warning may begin with a name, so its case is kept. -->
 <script lang="ts">
-  import { Notice } from '$lib/ui';
+  import { Notice } from '#lib/ui/index.ts';
 
   let { warnings }: { warnings: string[] } = $props();
 </script>

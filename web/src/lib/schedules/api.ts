@@ -1,6 +1,6 @@
 // Requests about on-call schedules, and the wording of their answers.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
 import type { Span } from './calendar';
 
 const route = (id: string) => `/v1/oncall/schedules/${encodeURIComponent(id)}`;

@@ -1,6 +1,6 @@
 // Days and wall-clock times across clock changes.
 import { expect, test } from 'vitest';
-import { fromWall, knownZone } from '$lib/time-zone';
+import { fromWall, knownZone } from '#lib/time-zone.ts';
 import { daysFrom, HOUR } from './calendar';
 
 test('a day on which the clocks change is shorter or longer', () => {

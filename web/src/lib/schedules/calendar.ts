@@ -1,5 +1,5 @@
 // Days and wall-clock times in a named zone. Instants are milliseconds since the epoch.
-import { addDays, fromWall, toWall } from '$lib/time-zone';
+import { addDays, fromWall, toWall } from '#lib/time-zone.ts';
 
 export interface Span {
   from: number;

@@ -1,11 +1,11 @@
 <!-- Turns a list of events into a chart, or into a panel of a dashboard. -->
 <script lang="ts">
-  import type { EventPanel } from '$lib/dashboards/schema';
-  import { setParams } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { resolveTime } from '$lib/time-range';
-  import { bucketOffset } from '$lib/time-zone';
-  import { Icon, Popover } from '$lib/ui';
+  import type { EventPanel } from '#lib/dashboards/schema.ts';
+  import { setParams } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { resolveTime } from '#lib/time-range.ts';
+  import { bucketOffset } from '#lib/time-zone.ts';
+  import { Icon, Popover } from '#lib/ui/index.ts';
   import type { Search } from './results.svelte';
   import { CLOSED_EVENT } from './url';
   import { fieldName, splitQuery, withPipe } from './vql';
@@ -42,8 +42,8 @@
   {/if}
 </Popover>
 {#if isAdding}
-  {#await import('$lib/dashboards/AddToDashboard.svelte') then { default: AddToDashboard }}
-    {@const eventClass = search.class as EventPanel['class']}
+  {#await import('#lib/dashboards/AddToDashboard.svelte') then { default: AddToDashboard }}
+    {const eventClass = $derived(search.class as EventPanel['class'])}
     <AddToDashboard
       panel={{ title: 'Events', type: 'logs', query: search.q.trim() || '*', class: eventClass, width: 12 }}
       onclose={() => (isAdding = false)}

@@ -1,7 +1,7 @@
 <!-- The heading of a column. It is dragged to move the column, and its edge to resize it. -->
 <script lang="ts">
-  import { preferences } from '$lib/preferences.svelte';
-  import Resizer from '$lib/ui/Resizer.svelte';
+  import { preferences } from '#lib/preferences.svelte.ts';
+  import Resizer from '#lib/ui/Resizer.svelte';
   import { kindOf } from './columns';
   import type { FieldActions } from './row';
 
@@ -37,16 +37,14 @@
 
 <div
   role="columnheader"
-  class={kindOf(name)}
-  class:sized={width}
+  class={[kindOf(name), { sized: width }]}
   aria-label={heading}
   style:--width={width}
   bind:clientWidth={null, (pixels) => onmeasure?.(pixels ?? 0)}
 >
   <!-- svelte-ignore a11y_no_static_element_interactions (the View menu does the same with buttons) -->
   <div
-    class="name"
-    class:target={isTarget}
+    class={['name', { target: isTarget }]}
     title={isMovable ? `Drag to move ${heading}` : undefined}
     draggable={isMovable}
     ondragstart={({ dataTransfer }) => dataTransfer?.setData(DRAG_TYPE, name)}

@@ -1,10 +1,10 @@
 <!-- Says how complete an answer is: up to when, which nodes are missing since when, and why. -->
 <script lang="ts">
-  import { formatTime, plural, sentence, type Instant, type TimeFormat } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { offsetName } from '$lib/time-zone';
-  import { Popover, Site, Status } from '$lib/ui';
+  import { formatTime, plural, sentence, type Instant, type TimeFormat } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { offsetName } from '#lib/time-zone.ts';
+  import { Popover, Site, Status } from '#lib/ui/index.ts';
   import { completeUntil, missingSince, type Envelope, type MissingSite } from './query';
 
   let { answer }: { answer: Envelope } = $props();

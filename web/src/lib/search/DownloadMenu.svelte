@@ -1,10 +1,10 @@
 <!-- Downloads the results as NDJSON or CSV, and says if the file is cut off or incomplete. -->
 <script lang="ts">
-  import { request, saveFile } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import { formatNumber, formatTime } from '$lib/format';
-  import { isAllTime } from '$lib/time-range';
-  import { Checkbox, ErrorMessage, Icon, Notice, Popover, toast } from '$lib/ui';
+  import { request, saveFile } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { formatNumber, formatTime } from '#lib/format.ts';
+  import { isAllTime } from '#lib/time-range.ts';
+  import { Checkbox, ErrorMessage, Icon, Notice, Popover, toast } from '#lib/ui/index.ts';
   import { escapeFormulas } from './csv';
   import { UNBOUNDED } from './query';
   import type { Search } from './results.svelte';

@@ -1,12 +1,12 @@
 <!-- The lines around one event: those of its stream by time, or all that its node received, in order of arrival. -->
 <script lang="ts">
   import { tick } from 'svelte';
-  import { resource } from '$lib/api/resource.svelte';
-  import OriginLinks from '$lib/entities/OriginLinks.svelte';
-  import { formatTime, plural } from '$lib/format';
-  import { href, setParams, type Params } from '$lib/nav';
-  import TraceLink from '$lib/traces/TraceLink.svelte';
-  import { Checkbox, Icon, Loaded, reveal, Severity, Text } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import OriginLinks from '#lib/entities/OriginLinks.svelte';
+  import { formatTime, plural } from '#lib/format.ts';
+  import { href, setParams, type Params } from '#lib/nav.ts';
+  import TraceLink from '#lib/traces/TraceLink.svelte';
+  import { Checkbox, Icon, Loaded, reveal, Severity, Text } from '#lib/ui/index.ts';
   import { colouredMessageOf, levelOf, originOf, pairsOf } from './common';
   import Completeness from './Completeness.svelte';
   import LongText from './LongText.svelte';
@@ -83,7 +83,7 @@
 <div class="row controls">
   {#if stream.length}<span class="muted">Same</span>{/if}
   {#each stream as field (field.name)}
-    {@const isChosen = chosen.includes(field)}
+    {const isChosen = $derived(chosen.includes(field))}
     <button class="button" type="button" aria-pressed={isChosen} onclick={() => toggle(field.name)}>
       <Icon name={isChosen ? 'check' : 'plus'} />
       <span class="field">{field.name} <strong><Text text={truncate(field.value, 80)} /></strong></span>

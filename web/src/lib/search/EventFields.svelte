@@ -1,9 +1,9 @@
 <!-- All fields of an event, each with buttons that filter for its value, exclude it, or show it as a column. -->
 <script lang="ts">
-  import { plural } from '$lib/format';
-  import { traceOf } from '$lib/traces/id';
-  import TraceLink from '$lib/traces/TraceLink.svelte';
-  import { Icon, Text } from '$lib/ui';
+  import { plural } from '#lib/format.ts';
+  import { traceOf } from '#lib/traces/id.ts';
+  import TraceLink from '#lib/traces/TraceLink.svelte';
+  import { Icon, Text } from '#lib/ui/index.ts';
   import LongText from './LongText.svelte';
   import { cellOf } from './common';
   import { fieldsOf, text, type FieldActions, type Row } from './row';
@@ -45,7 +45,7 @@
 {/if}
 <dl class="mono" data-dense>
   {#each fields.slice(0, limit) as [name, value] (name)}
-    <div class:long={name !== messageField && NEEDS_WIDTH.test(text(value))}>
+    <div class={{ long: name !== messageField && NEEDS_WIDTH.test(text(value)) }}>
       <dt><Text text={name} terms={pattern} /></dt>
       <dd>
         {#if name === messageField}

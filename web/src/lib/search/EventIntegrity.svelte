@@ -1,10 +1,10 @@
 <!-- Who signed an event, whether the signature holds, which nodes have a replica, and the downloadable proof. -->
 <script lang="ts">
-  import { api, download } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { action, resource } from '$lib/api/resource.svelte';
-  import { formatNumber, formatZoned, sentence } from '$lib/format';
-  import { ErrorMessage, Icon, Loaded, Site, Status } from '$lib/ui';
+  import { api, download } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import { formatNumber, formatZoned, sentence } from '#lib/format.ts';
+  import { ErrorMessage, Icon, Loaded, Site, Status } from '#lib/ui/index.ts';
   import LongText from './LongText.svelte';
   import { eventPath } from './query';
 

@@ -2,13 +2,13 @@
 <script lang="ts">
   import { tick, untrack, type Snippet } from 'svelte';
   import { MediaQuery } from 'svelte/reactivity';
-  import { capitalize, formatTime } from '$lib/format';
-  import { setParams } from '$lib/nav';
-  import { preferences } from '$lib/preferences.svelte';
-  import { shortcuts } from '$lib/shortcuts.svelte';
-  import { zoneName } from '$lib/time-zone';
-  import { announce, reveal } from '$lib/ui';
-  import { severityTone } from '$lib/ui/severity';
+  import { capitalize, formatTime } from '#lib/format.ts';
+  import { setParams } from '#lib/nav.ts';
+  import { preferences } from '#lib/preferences.svelte.ts';
+  import { shortcuts } from '#lib/shortcuts.svelte.ts';
+  import { zoneName } from '#lib/time-zone.ts';
+  import { announce, reveal } from '#lib/ui/index.ts';
+  import { severityTone } from '#lib/ui/severity.ts';
   import ColumnHeader from './ColumnHeader.svelte';
   import EventRow from './EventRow.svelte';
   import { allColumns, kindOf } from './columns';
@@ -215,12 +215,10 @@
 </script>
 
 <div
-  class="event-list"
-  class:dated={withDate}
+  class={['event-list', { dated: withDate, wrap }]}
   bind:this={viewport}
   bind:clientHeight={viewportHeight}
   bind:clientWidth={viewportWidth}
-  class:wrap
   style:--time-heading="{timeHeading.length + 0.5}ch"
   {onscroll}
 >

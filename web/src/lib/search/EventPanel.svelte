@@ -1,16 +1,16 @@
 <!-- The side panel of one event: message, fields, integrity, surrounding events and JSON. -->
 <script lang="ts">
   import { onMount } from 'svelte';
-  import { request } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import OriginLinks from '$lib/entities/OriginLinks.svelte';
-  import { formatTime } from '$lib/format';
-  import { setParams } from '$lib/nav';
-  import { preferences } from '$lib/preferences.svelte';
-  import { shortcuts } from '$lib/shortcuts.svelte';
-  import { offsetName } from '$lib/time-zone';
-  import { CopyButton, ErrorMessage, Icon, reveal, Severity, Tabs, Time, type IconName } from '$lib/ui';
-  import Resizer from '$lib/ui/Resizer.svelte';
+  import { request } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import OriginLinks from '#lib/entities/OriginLinks.svelte';
+  import { formatTime } from '#lib/format.ts';
+  import { setParams } from '#lib/nav.ts';
+  import { preferences } from '#lib/preferences.svelte.ts';
+  import { shortcuts } from '#lib/shortcuts.svelte.ts';
+  import { offsetName } from '#lib/time-zone.ts';
+  import { CopyButton, ErrorMessage, Icon, reveal, Severity, Tabs, Time, type IconName } from '#lib/ui/index.ts';
+  import Resizer from '#lib/ui/Resizer.svelte';
   import { colouredMessageOf, levelOf, messageOf, originOf } from './common';
   import EventContext from './EventContext.svelte';
   import EventFields from './EventFields.svelte';
@@ -84,7 +84,7 @@
   <button class="button ghost" type="button" title={label} aria-label={label} {onclick}><Icon name={icon} /></button>
 {/snippet}
 
-<section class="panel" class:maximised={url.maximised} aria-label="Event details">
+<section class={['panel', { maximised: url.maximised }]} aria-label="Event details">
   {#if !url.maximised}
     <Resizer
       label="Width of event details"
@@ -118,7 +118,7 @@
         <ErrorMessage error={loaded.error} retry={loaded.error.status === 400 ? undefined : loaded.reload} />
       </div>{/if}
     {#if event}
-      <div role="tabpanel" class:context={isContext} aria-label={TABS.find((tab) => tab.id === url.tab)?.label}>
+      <div role="tabpanel" class={{ context: isContext }} aria-label={TABS.find((tab) => tab.id === url.tab)?.label}>
         {#if archived && url.tab !== 'fields'}
           <p class="part muted">Not available for an event that is only in the archive.</p>
         {:else if isContext}
@@ -131,7 +131,7 @@
             </div>
           {/if}
         {:else}
-          {@const message = colouredMessageOf(event)}
+          {const message = $derived(colouredMessageOf(event))}
           <div class="part stack">
             <div class="when">
               <div>

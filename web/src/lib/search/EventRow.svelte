@@ -1,12 +1,12 @@
 <!-- One event in the list: time, level, the chosen columns and as much of the message as there is room for. -->
 <script lang="ts">
-  import OriginLinks from '$lib/entities/OriginLinks.svelte';
-  import { formatTime, plural } from '$lib/format';
-  import { traceOf } from '$lib/traces/id';
-  import TraceLink from '$lib/traces/TraceLink.svelte';
-  import { Severity, Text } from '$lib/ui';
-  import { excerptOf, reveal, type Room } from '$lib/ui/segments';
-  import { withoutColours } from '$lib/ui/terminal';
+  import OriginLinks from '#lib/entities/OriginLinks.svelte';
+  import { formatTime, plural } from '#lib/format.ts';
+  import { traceOf } from '#lib/traces/id.ts';
+  import TraceLink from '#lib/traces/TraceLink.svelte';
+  import { Severity, Text } from '#lib/ui/index.ts';
+  import { excerptOf, reveal, type Room } from '#lib/ui/segments.ts';
+  import { withoutColours } from '#lib/ui/terminal.ts';
   import { cellOf, colouredMessageOf, levelOf, pairsOf } from './common';
   import { text, truncate, type Row } from './row';
 
@@ -55,18 +55,18 @@
 <div role="row" class="line" aria-rowindex={index + 2} aria-current={current || undefined} {onclick}>
   {#each columns as { name, width } (name)}
     {#if name === '_time'}
-      <div role="cell" class="time" class:sized={width} style:--width={width}>
+      <div role="cell" class={['time', { sized: width }]} style:--width={width}>
         <button type="button" data-row={index} tabindex={tabbable ? 0 : -1}>
           <span class="sr-only">Open event</span>
           {#if time}{withDate ? `${formatTime(time, 'date')} ` : ''}{formatTime(time, 'millis')}{/if}
         </button>
       </div>
     {:else if name === 'level'}
-      <div role="cell" class="level" class:sized={width} style:--width={width}>
+      <div role="cell" class={['level', { sized: width }]} style:--width={width}>
         <Severity level={reveal(truncate(levelOf(row), 20))} />
       </div>
     {:else if name === 'message'}
-      <div role="cell" class="message" class:sized={width} style:--width={width}>
+      <div role="cell" class={['message', { sized: width }]} style:--width={width}>
         <span class="text">
           {start ? `${lead}…` : ''}<Text text={content} {terms} {start} {end} />{isCutInLine
             ? '…'
@@ -78,7 +78,7 @@
         <TraceLink {row} {tabbable} />
       </div>
     {:else}
-      {@const cell = cellOf(row, name)}
+      {const cell = $derived(cellOf(row, name))}
       <div
         role="cell"
         class="column"

@@ -1,7 +1,7 @@
 <!-- The fields of the matching events with their counts. A field unfolds to its most frequent values. -->
 <script lang="ts">
-  import { formatNumber } from '$lib/format';
-  import { Icon, Text } from '$lib/ui';
+  import { formatNumber } from '#lib/format.ts';
+  import { Icon, Text } from '#lib/ui/index.ts';
   import { selectedValues } from './facets';
   import FieldValues from './FieldValues.svelte';
   import type { Results } from './results.svelte';
@@ -37,8 +37,8 @@
 <input class="input" type="search" placeholder="Find a field" aria-label="Find a field" bind:value={search} />
 <ul data-dense>
   {#each found.slice(0, limit) as { name, hits } (name)}
-    {@const selected = selectedValues(query, name)}
-    {@const open = toggled.get(name) ?? (featured.includes(name) || selected.length > 0)}
+    {const selected = $derived(selectedValues(query, name))}
+    {const open = $derived(toggled.get(name) ?? (featured.includes(name) || selected.length > 0))}
     <li>
       <div class="field">
         <button

@@ -1,9 +1,9 @@
 <!-- The most frequent values of one field, of which several can be ticked or excluded. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatNumber } from '$lib/format';
-  import { debounced } from '$lib/incidents/debounced.svelte';
-  import { Icon, Loaded, reveal, Severity, Text } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatNumber } from '#lib/format.ts';
+  import { debounced } from '#lib/incidents/debounced.svelte.ts';
+  import { Icon, Loaded, reveal, Severity, Text } from '#lib/ui/index.ts';
   import { withoutSelection } from './facets';
   import { fetchValues, type Scope } from './query';
   import { truncate, type FieldActions } from './row';
@@ -51,9 +51,9 @@
   {#snippet children({ values, more })}
     <ul aria-label="Values of {field}">
       {#each listed as { value, hits }, at (at)}
-        {@const label = reveal(truncate(value, 120)) || '(empty)'}
-        {@const isSelected = selected.includes(value)}
-        {@const disabled = value.length > FILTER_LENGTH_MAX}
+        {const label = $derived(reveal(truncate(value, 120)) || '(empty)')}
+        {const isSelected = $derived(selected.includes(value))}
+        {const disabled = $derived(value.length > FILTER_LENGTH_MAX)}
         <li>
           <button
             class="value mono"

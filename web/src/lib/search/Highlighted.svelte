@@ -22,7 +22,7 @@
 </script>
 
 <div aria-hidden="true">
-  {#each pieces as { kind, text, wrong }, at (at)}<span data-token={kind} class:wrong>{text}</span>{/each}
+  {#each pieces as { kind, text, wrong }, at (at)}<span data-token={kind} class={{ wrong }}>{text}</span>{/each}
 </div>
 
 <style>

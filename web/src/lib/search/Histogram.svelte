@@ -1,7 +1,7 @@
 <!-- Events over time as stacked bars. Click, drag, or arrow keys and Enter zoom in. Hatching marks missing nodes. -->
 <script lang="ts">
-  import { formatCompact, formatDuration } from '$lib/format';
-  import { zoneOffset } from '$lib/time-zone';
+  import { formatCompact, formatDuration } from '#lib/format.ts';
+  import { zoneOffset } from '#lib/time-zone.ts';
   import { describeBucket, merge, tickInterval, timeLabels, type Bucket, type Part } from './buckets';
 
   interface Props {

@@ -1,7 +1,7 @@
 <!-- The histogram as a table; each interval is a button that zooms in. -->
 <script lang="ts">
-  import { formatNumber } from '$lib/format';
-  import { zoneName } from '$lib/time-zone';
+  import { formatNumber } from '#lib/format.ts';
+  import { zoneName } from '#lib/time-zone.ts';
   import { timeLabels, type Bucket } from './buckets';
 
   let { buckets, onzoom }: { buckets: Bucket[]; onzoom: (bucket: Bucket) => void } = $props();

@@ -1,10 +1,10 @@
 <!-- Lists recent searches, to run one again. -->
 <script lang="ts">
-  import { capitalize, formatAgo } from '$lib/format';
-  import type { Params } from '$lib/nav';
-  import { shortcuts } from '$lib/shortcuts.svelte';
-  import { describeRange } from '$lib/time-range';
-  import { Icon, Popover, Text } from '$lib/ui';
+  import { capitalize, formatAgo } from '#lib/format.ts';
+  import type { Params } from '#lib/nav.ts';
+  import { shortcuts } from '#lib/shortcuts.svelte.ts';
+  import { describeRange } from '#lib/time-range.ts';
+  import { Icon, Popover, Text } from '#lib/ui/index.ts';
   import { clearHistory, readHistory, removeFromHistory, type PastSearch } from './history';
   import { truncate } from './row';
 
@@ -44,7 +44,7 @@
     />
     <ul>
       {#each found as search, at (at)}
-        {@const query = truncate(search.q, 300)}
+        {const query = $derived(truncate(search.q, 300))}
         <li>
           <button class="menu-item" type="button" onclick={() => run(search)}>
             <code><Text text={query} /></code>

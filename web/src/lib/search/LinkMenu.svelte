@@ -1,7 +1,7 @@
 <!-- Copies a link to this search, with the times that it covered or with its relative range. -->
 <script lang="ts">
-  import { shortcuts } from '$lib/shortcuts.svelte';
-  import { Icon, Popover } from '$lib/ui';
+  import { shortcuts } from '#lib/shortcuts.svelte.ts';
+  import { Icon, Popover } from '#lib/ui/index.ts';
   import { copyLink, pinRange, type SearchUrl } from './url';
 
   let { url, answeredAt }: { url: SearchUrl; answeredAt?: number } = $props();

@@ -1,8 +1,8 @@
 <!-- Pauses the live tail, and shows its rate, waiting events, skipped events and connection. -->
 <script lang="ts">
-  import { formatNumber, formatZoned } from '$lib/format';
-  import { shortcuts } from '$lib/shortcuts.svelte';
-  import { Icon, Status } from '$lib/ui';
+  import { formatNumber, formatZoned } from '#lib/format.ts';
+  import { shortcuts } from '#lib/shortcuts.svelte.ts';
+  import { Icon, Status } from '#lib/ui/index.ts';
   import type { Tail } from './tail.svelte';
 
   let { tail, onshow }: { tail: Tail; onshow: () => void } = $props();

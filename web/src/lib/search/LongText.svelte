@@ -1,9 +1,9 @@
 <!-- A value laid out for reading. A long one starts as an excerpt: laying out 256 KiB at once would block the page. -->
 <script lang="ts">
-  import { plural } from '$lib/format';
-  import { excerptOf, segmentsOf, splitLines } from '$lib/ui/segments';
-  import { withoutColours } from '$lib/ui/terminal';
-  import TextSegments from '$lib/ui/TextSegments.svelte';
+  import { plural } from '#lib/format.ts';
+  import { excerptOf, segmentsOf, splitLines } from '#lib/ui/segments.ts';
+  import { withoutColours } from '#lib/ui/terminal.ts';
+  import TextSegments from '#lib/ui/TextSegments.svelte';
   import { readable } from './readable';
 
   interface Props {
@@ -46,7 +46,7 @@
   <div class="mono">
     {#each shown as segments, at (at)}
       <pre
-        class:frame={/^\s+(?:\w+ )?\S{30}/.test(segments[0]?.text)}
+        class={{ frame: /^\s+(?:\w+ )?\S{30}/.test(segments[0]?.text) }}
         style:--hang={hangingIndent(segments[0]?.text)}><TextSegments {segments} />{hidden && at === shown.length - 1
           ? '…'
           : ''}</pre>

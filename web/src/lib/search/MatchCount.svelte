@@ -1,8 +1,8 @@
 <!-- Says how many recent events a filter matches, while it is typed. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { plural } from '$lib/format';
-  import { debounced } from '$lib/incidents/debounced.svelte';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { plural } from '#lib/format.ts';
+  import { debounced } from '#lib/incidents/debounced.svelte.ts';
   import { runQuery } from './query';
 
   let { filter }: { filter: string } = $props();

@@ -1,10 +1,10 @@
 <!-- Explains an empty result: the node has no events at all, or none match. Offers the next step. -->
 <script lang="ts">
-  import { action, resource } from '$lib/api/resource.svelte';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { describeRange, type TimeRange } from '$lib/time-range';
-  import { Empty, ErrorMessage } from '$lib/ui';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { describeRange, type TimeRange } from '#lib/time-range.ts';
+  import { Empty, ErrorMessage } from '#lib/ui/index.ts';
   import { runQuery, type Scope } from './query';
   import { eventScope, type Search } from './results.svelte';
   import { text } from './row';

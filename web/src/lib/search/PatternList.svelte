@@ -1,10 +1,10 @@
 <!-- The events of a search, grouped by the template of their message. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatNumber, plural } from '$lib/format';
-  import { setParams } from '$lib/nav';
-  import { Checkbox, Loaded, Table, Text } from '$lib/ui';
-  import Sparkline from '$lib/ui/Sparkline.svelte';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatNumber, plural } from '#lib/format.ts';
+  import { setParams } from '#lib/nav.ts';
+  import { Checkbox, Loaded, Table, Text } from '#lib/ui/index.ts';
+  import Sparkline from '#lib/ui/Sparkline.svelte';
   import Completeness from './Completeness.svelte';
   import { loadPatterns, PATTERNS_MAX, PLACEHOLDER, selectPattern, type Pattern } from './patterns';
   import { eventScope, type Search } from './results.svelte';
@@ -57,7 +57,7 @@
             </button>
           </th>
           <td>{formatNumber(pattern.events)}</td>
-          <td class:bad={pattern.errors > 0}>{formatNumber(pattern.errors)}</td>
+          <td class={{ bad: pattern.errors > 0 }}>{formatNumber(pattern.errors)}</td>
           <td><Sparkline values={pattern.trend} /></td>
           <td><button class="button" type="button" onclick={() => select(pattern, true)}>Exclude</button></td>
         {/snippet}

@@ -1,11 +1,11 @@
 <!-- The query editor with event class, time range, and the button that runs or cancels. -->
 <script lang="ts">
   import { tick } from 'svelte';
-  import { capitalize } from '$lib/format';
-  import { shortcuts } from '$lib/shortcuts.svelte';
-  import type { Params } from '$lib/nav';
-  import type { TimeRange } from '$lib/time-range';
-  import { Icon, Popover, TimeRangePicker } from '$lib/ui';
+  import { capitalize } from '#lib/format.ts';
+  import { shortcuts } from '#lib/shortcuts.svelte.ts';
+  import type { Params } from '#lib/nav.ts';
+  import type { TimeRange } from '#lib/time-range.ts';
+  import { Icon, Popover, TimeRangePicker } from '#lib/ui/index.ts';
   import HistoryMenu from './HistoryMenu.svelte';
   import { vql } from './language';
   import QueryEditor from './QueryEditor.svelte';
@@ -78,7 +78,7 @@
       Tools<Icon name={toolsOpen ? 'up' : 'down'} />
     </button>
   </div>
-  <button class="button run" class:primary={!running} type="button" onclick={() => (running ? oncancel() : onrun())}>
+  <button class={['button run', { primary: !running }]} type="button" onclick={() => (running ? oncancel() : onrun())}>
     {running ? 'Cancel' : 'Run'}
   </button>
 </div>

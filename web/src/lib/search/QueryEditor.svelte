@@ -1,9 +1,9 @@
 <!-- A query input with highlighting, completion, and syntax errors marked at their position. -->
 <script lang="ts" generics="Position extends Place">
   import { tick } from 'svelte';
-  import type { ApiError } from '$lib/api';
-  import { announce } from '$lib/ui';
-  import InvisibleNote from '$lib/ui/InvisibleNote.svelte';
+  import type { ApiError } from '#lib/api/index.ts';
+  import { announce } from '#lib/ui/index.ts';
+  import InvisibleNote from '#lib/ui/InvisibleNote.svelte';
   import type { Suggestion } from './completion';
   import Highlighted from './Highlighted.svelte';
   import type { Language, Place } from './language';
@@ -113,7 +113,7 @@
   }
 </script>
 
-<div class="editor" class:invalid={error}>
+<div class={['editor', { invalid: error }]}>
   <div class="scroller">
     <div class="layers" data-verbatim>
       <textarea

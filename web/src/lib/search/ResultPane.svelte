@@ -1,10 +1,10 @@
 <!-- The results below the histogram: live controls, the node's hints, and the events, a table or an empty state. -->
 <script lang="ts">
-  import { plural, sentence } from '$lib/format';
-  import { setParams } from '$lib/nav';
-  import { preferences } from '$lib/preferences.svelte';
-  import type { TimeRange } from '$lib/time-range';
-  import { Empty, ErrorMessage, Icon, Notice } from '$lib/ui';
+  import { plural, sentence } from '#lib/format.ts';
+  import { setParams } from '#lib/nav.ts';
+  import { preferences } from '#lib/preferences.svelte.ts';
+  import type { TimeRange } from '#lib/time-range.ts';
+  import { Empty, ErrorMessage, Icon, Notice } from '#lib/ui/index.ts';
   import EventList from './EventList.svelte';
   import LiveStatus from './LiveStatus.svelte';
   import NoEvents from './NoEvents.svelte';
@@ -83,7 +83,7 @@
   <h2 class="sr-only">Results</h2>
   <header class="row" data-optional={tail ? undefined : true}>
     <button class="button" type="button" aria-pressed={tail !== undefined} onclick={onlive}>
-      <span class="dot" class:on={tail?.following}></span>Live
+      <span class={['dot', { on: tail?.following }]}></span>Live
     </button>
     {#if tail && !tail.error}<LiveStatus {tail} onshow={showWaiting} />{/if}
     {#if isEvents && !tail}
@@ -161,7 +161,7 @@
       />
     {/key}
   {:else if rows.length && results.search && results.answer}
-    {#await import('$lib/dashboards/ResultView.svelte')}
+    {#await import('#lib/dashboards/ResultView.svelte')}
       <p class="notices muted" aria-busy="true">Loading…</p>
     {:then { default: ResultView }}
       <ResultView search={results.search} answer={results.answer} {rows} cursor={results.cursor} />

@@ -1,14 +1,14 @@
 <!-- Rows of any shape as a table, such as the result of `stats`. A heading sorts, and a value filters. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import type { Thresholds } from '$lib/dashboards/schema';
-  import ThresholdMark from '$lib/dashboards/ThresholdMark.svelte';
-  import { levelOf } from '$lib/dashboards/thresholds';
-  import { formatResult, type Unit } from '$lib/dashboards/units';
-  import { formatTime, plural } from '$lib/format';
-  import { traceOf } from '$lib/traces/id';
-  import TraceLink from '$lib/traces/TraceLink.svelte';
-  import { ErrorMessage, Icon, Text } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type { Thresholds } from '#lib/dashboards/schema.ts';
+  import ThresholdMark from '#lib/dashboards/ThresholdMark.svelte';
+  import { levelOf } from '#lib/dashboards/thresholds.ts';
+  import { formatResult, type Unit } from '#lib/dashboards/units.ts';
+  import { formatTime, plural } from '#lib/format.ts';
+  import { traceOf } from '#lib/traces/id.ts';
+  import TraceLink from '#lib/traces/TraceLink.svelte';
+  import { ErrorMessage, Icon, Text } from '#lib/ui/index.ts';
   import { columnsOf, get, text, truncate, type Row, type Value } from './row';
   import { FILTER_LENGTH_MAX } from './vql';
 
@@ -78,8 +78,8 @@
     <thead>
       <tr>
         {#each columns as { name, numeric } (name)}
-          {@const order = sorting?.name === name ? sorting : undefined}
-          <th scope="col" class:num={numeric} aria-sort={order && (order.descending ? 'descending' : 'ascending')}>
+          {const order = $derived(sorting?.name === name ? sorting : undefined)}
+          <th scope="col" class={{ num: numeric }} aria-sort={order && (order.descending ? 'descending' : 'ascending')}>
             <button class="plain" type="button" onclick={() => sortBy(name, numeric)}>
               {name || '(no name)'}{#if order}<Icon name={order.descending ? 'down' : 'up'} />{/if}
             </button>
@@ -89,18 +89,16 @@
     </thead>
     <tbody>
       {#each sorted as row, at (at)}
-        {@const traceField = traceOf(row)?.field}
-        <tr class:anomaly={row.anomaly === true}>
+        {const traceField = $derived(traceOf(row)?.field)}
+        <tr class={{ anomaly: row.anomaly === true }}>
           {#each columns as { name, numeric } (name)}
-            {@const value = get(row, name)}
-            {@const exact = text(value)}
-            {@const shown = show(value, name)}
+            {const value = $derived(get(row, name))}
+            {const exact = $derived(text(value))}
+            {const shown = $derived(show(value, name))}
             <!-- The label keeps the buttons out of what is read for a row. -->
             <td
               aria-label={isMeasured(value, name) ? undefined : shown}
-              class:num={numeric}
-              class:long={shown.length > 40}
-              class:muted={!exact}
+              class={{ num: numeric, long: shown.length > 40, muted: !exact }}
             >
               {#if name === traceField}
                 <TraceLink {row}>{shown}</TraceLink>

@@ -1,7 +1,7 @@
 <!-- Runs a saved search, or saves the current one. -->
 <script lang="ts">
-  import { action, resource } from '$lib/api/resource.svelte';
-  import { newId } from '$lib/dashboards/store';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import { newId } from '#lib/dashboards/store.ts';
   import {
     deleteDocument,
     documentPath,
@@ -9,11 +9,11 @@
     listDocuments,
     saveDocument,
     type Summary,
-  } from '$lib/documents/api';
-  import { href, type Params } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { withNamedDays, withoutNamedDays } from '$lib/time-input';
-  import { Checkbox, confirm, Dialog, ErrorMessage, Field, Icon, Popover, toast } from '$lib/ui';
+  } from '#lib/documents/api.ts';
+  import { href, type Params } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { withNamedDays, withoutNamedDays } from '#lib/time-input.ts';
+  import { Checkbox, confirm, Dialog, ErrorMessage, Field, Icon, Popover, toast } from '#lib/ui/index.ts';
   import { columnParams } from './url';
 
   type Search = {
@@ -91,7 +91,7 @@
     {#snippet trigger()}Saved<Icon name="down" />{/snippet}
     <ErrorMessage error={saved.error} />
     {#each saved.data ?? [] as entry (`${entry.kind}/${entry.id}`)}
-      {@const { kind, id, title } = entry}
+      {const { kind, id, title } = $derived(entry)}
       <div class="entry">
         <button class="menu-item" type="button" onclick={() => run(kind, id).catch(toast.error)}>
           {title} <span class="muted">{kind === PRIVATE ? 'Private' : 'Shared'}</span>

@@ -1,8 +1,8 @@
 <!-- The panel below the query editor: the syntax error, then the suggestions. Focus stays in the editor. -->
 <script lang="ts">
-  import type { ApiError } from '$lib/api';
-  import { sentence } from '$lib/format';
-  import { Icon, Text } from '$lib/ui';
+  import type { ApiError } from '#lib/api/index.ts';
+  import { sentence } from '#lib/format.ts';
+  import { Icon, Text } from '#lib/ui/index.ts';
   import type { Suggestion } from './completion';
 
   interface Props {

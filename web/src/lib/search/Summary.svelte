@@ -1,9 +1,9 @@
 <!-- The line above the histogram: count, completeness, cost and plan, and what can be done with the results. -->
 <script lang="ts">
-  import { formatBytes, formatDuration, formatNumber, plural } from '$lib/format';
-  import { href } from '$lib/nav';
-  import CreateAlert from '$lib/rules/CreateAlert.svelte';
-  import { Icon, Popover } from '$lib/ui';
+  import { formatBytes, formatDuration, formatNumber, plural } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import CreateAlert from '#lib/rules/CreateAlert.svelte';
+  import { Icon, Popover } from '#lib/ui/index.ts';
   import ChartMenu from './ChartMenu.svelte';
   import { messageOf } from './common';
   import Completeness from './Completeness.svelte';
@@ -37,7 +37,7 @@
   {#if completeness}<Completeness answer={completeness} />{/if}
   <div class="tools" data-optional>
     {#if answer?.stats}
-      {@const { elapsed_ms, rows_read, bytes_read } = answer.stats}
+      {const { elapsed_ms, rows_read, bytes_read } = $derived(answer.stats)}
       <Popover label="Query plan" bare>
         {#snippet trigger()}<span class="sr-only">Query plan:</span>
           <span class="note">{formatDuration(elapsed_ms)}</span>{/snippet}

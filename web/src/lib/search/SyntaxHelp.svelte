@@ -1,6 +1,6 @@
 <!-- Ten example queries. Choosing one puts it into the editor. -->
 <script lang="ts">
-  import { Popover } from '$lib/ui';
+  import { Popover } from '#lib/ui/index.ts';
 
   let { onchoose }: { onchoose: (query: string) => void } = $props();
 

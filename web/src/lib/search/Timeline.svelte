@@ -1,9 +1,9 @@
 <!-- The histogram or its table, with the legend and the buttons that move the time range. -->
 <script lang="ts">
-  import { setParams } from '$lib/nav';
-  import { isAllTime, type TimeRange } from '$lib/time-range';
-  import { shortcuts } from '$lib/shortcuts.svelte';
-  import { ErrorMessage, Icon, type IconName } from '$lib/ui';
+  import { setParams } from '#lib/nav.ts';
+  import { isAllTime, type TimeRange } from '#lib/time-range.ts';
+  import { shortcuts } from '#lib/shortcuts.svelte.ts';
+  import { ErrorMessage, Icon, type IconName } from '#lib/ui/index.ts';
   import { conditionOf, merge, toBuckets, type Bucket, type Part } from './buckets';
   import Histogram from './Histogram.svelte';
   import HistogramTable from './HistogramTable.svelte';

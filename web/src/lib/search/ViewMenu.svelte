@@ -1,7 +1,7 @@
 <!-- Chooses between table and log lines, the order of events, and the columns and their order. -->
 <script lang="ts">
-  import { setParams } from '$lib/nav';
-  import { Checkbox, Icon, Popover } from '$lib/ui';
+  import { setParams } from '#lib/nav.ts';
+  import { Checkbox, Icon, Popover } from '#lib/ui/index.ts';
   import type { FieldActions } from './row';
   import type { SearchUrl } from './url';
   import { splitQuery, withPipe } from './vql';
@@ -27,8 +27,8 @@
 </script>
 
 {#snippet mover(name: string, direction: 'left' | 'right')}
-  {@const position = actions.columns.indexOf(name) + (direction === 'left' ? -1 : 1)}
-  {@const isPossible = actions.columns.includes(name) && position >= 0 && position < actions.columns.length}
+  {const position = $derived(actions.columns.indexOf(name) + (direction === 'left' ? -1 : 1))}
+  {const isPossible = $derived(actions.columns.includes(name) && position >= 0 && position < actions.columns.length)}
   <button
     class="button ghost"
     type="button"

@@ -1,7 +1,7 @@
 // Turns the node's series per log level into histogram buckets of errors, warnings and other events.
-import { formatTime, plural } from '$lib/format';
-import { parseDuration } from '$lib/time-range';
-import { severityTone } from '$lib/ui/severity';
+import { formatTime, plural } from '#lib/format.ts';
+import { parseDuration } from '#lib/time-range.ts';
+import { severityTone } from '#lib/ui/severity.ts';
 import type { Hits } from './query';
 import { levelOf } from './common';
 import { literal } from './vql';

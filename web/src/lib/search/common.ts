@@ -1,5 +1,5 @@
 // The common fields of a row. Their definition is generated from the engine's, so lists show what filters find.
-import { withoutColours } from '$lib/ui/terminal';
+import { withoutColours } from '#lib/ui/terminal.ts';
 import definition from './common-fields.json';
 import { eventId, get, text, truncate, fieldsOf, type Row } from './row';
 

@@ -1,5 +1,5 @@
 // Finds out what is being typed at the caret, and suggests fields, values, pipes and functions for it.
-import { formatNumber } from '$lib/format';
+import { formatNumber } from '#lib/format.ts';
 import { tokenize, type Token } from './lexer';
 import { fetchFields, fetchValues, type Scope } from './query';
 import { truncate } from './row';

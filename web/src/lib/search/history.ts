@@ -1,6 +1,6 @@
 // The searches that the user has run in this browser, newest first.
-import { session } from '$lib/session.svelte';
-import { HISTORY_KEY, readStored, writeStored } from '$lib/storage';
+import { session } from '#lib/session.svelte.ts';
+import { HISTORY_KEY, readStored, writeStored } from '#lib/storage.ts';
 import type { Scope } from './query';
 
 const ENTRIES_MAX = 100;

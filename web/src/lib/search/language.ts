@@ -1,5 +1,5 @@
 // What the query editor needs to know of a query language, and the answers for VQL.
-import type { ApiError } from '$lib/api';
+import type { ApiError } from '#lib/api/index.ts';
 import { completer, positionAt, type Position, type Suggestion } from './completion';
 import { tokenize, type Token } from './lexer';
 import { checkSyntax, type Scope } from './query';

@@ -1,5 +1,5 @@
 // Loads the patterns of a search, and writes the condition that selects the events of one.
-import { resolveRange } from '$lib/time-range';
+import { resolveRange } from '#lib/time-range.ts';
 import { oldestTime, runQuery, type QueryRequest } from './query';
 import type { Row } from './row';
 import { addCondition, quote } from './vql';

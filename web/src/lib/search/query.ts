@@ -1,8 +1,8 @@
 // The query API: rows, field names, field values and histogram counts, each with its completeness.
-import { ApiError, request } from '$lib/api';
-import type * as Api from '$lib/api/types';
-import { isAllTime, resolveTime } from '$lib/time-range';
-import { zoneOffset } from '$lib/time-zone';
+import { ApiError, request } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
+import { isAllTime, resolveTime } from '#lib/time-range.ts';
+import { zoneOffset } from '#lib/time-zone.ts';
 import { parseExact, type Row } from './row';
 
 /** Which events a request is about. */

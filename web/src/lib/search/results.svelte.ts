@@ -1,5 +1,5 @@
 // Runs a search: the first page of rows, then histogram and field counts, and further pages on demand.
-import { toApiError, type ApiError } from '$lib/api';
+import { toApiError, type ApiError } from '#lib/api/index.ts';
 import {
   fetchFields,
   fetchHits,

@@ -1,8 +1,8 @@
 // How the text of events is prepared for reading.
 import { expect, test } from 'vitest';
 import { readable } from './readable';
-import { excerptOf, reveal, segmentsOf } from '$lib/ui/segments';
-import { withoutColours } from '$lib/ui/terminal';
+import { excerptOf, reveal, segmentsOf } from '#lib/ui/segments.ts';
+import { withoutColours } from '#lib/ui/terminal.ts';
 
 const describe = (...args: Parameters<typeof segmentsOf>) =>
   segmentsOf(...args).map(({ text, style, kind }) => `${kind === 'text' ? style : kind}:${text}`);

@@ -1,8 +1,8 @@
 // Reads the live tails of all tabs over one connection, and resumes each at its cursor after a break.
-import { readLines, request, toApiError } from '$lib/api';
-import type { Member } from '$lib/api/shared-stream';
-import { pause } from '$lib/api/stream';
-import type * as Api from '$lib/api/types';
+import { readLines, request, toApiError } from '#lib/api/index.ts';
+import type { Member } from '#lib/api/shared-stream.ts';
+import { pause } from '#lib/api/stream.ts';
+import type * as Api from '#lib/api/types.ts';
 
 export const RETRY_MS = 2000;
 /** After a longer break, replaying everything since the cursor could take minutes; the tail restarts instead. */

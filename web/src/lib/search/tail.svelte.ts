@@ -1,8 +1,8 @@
 // The live tail of this tab: the newest stored events, then new ones. It updates the page ten times a second at most.
 import { untrack } from 'svelte';
-import { ApiError, toApiError } from '$lib/api';
-import { SharedStream } from '$lib/api/shared-stream';
-import { href } from '$lib/nav';
+import { ApiError, toApiError } from '#lib/api/index.ts';
+import { SharedStream } from '#lib/api/shared-stream.ts';
+import { href } from '#lib/nav.ts';
 import { runQuery, type Scope } from './query';
 import { PAGE_ROWS } from './results.svelte';
 import { eventId, parseExact, type Row } from './row';

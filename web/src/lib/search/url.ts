@@ -1,14 +1,15 @@
 // The state of the search page as URL parameters, and the time range arithmetic that changes it.
-import { href, pagePath, paramsOf, type Params } from '$lib/nav';
-import { resolveRange, type TimeRange } from '$lib/time-range';
-import { copyText, toast } from '$lib/ui';
+import type { ReadonlyURL } from '$app/state';
+import { href, pagePath, paramsOf, type Params } from '#lib/nav.ts';
+import { resolveRange, type TimeRange } from '#lib/time-range.ts';
+import { copyText, toast } from '#lib/ui/index.ts';
 
 export const CLASSES = ['logs', 'audit', 'findings', 'traces'];
 export const AROUND_MAX = 1000;
 export const CLOSED_EVENT = { event: null, tab: null, pane: null, around: null, same: null, sources: null };
 export type PanelTab = 'fields' | 'context' | 'json';
 
-export function readUrl(url: URL) {
+export function readUrl(url: ReadonlyURL) {
   const searchParams = paramsOf(url);
   const get = (name: string) => searchParams.get(name) ?? '';
   const to = get('to') || 'now';

@@ -1,8 +1,8 @@
 <!-- How to let nodes send with stored secrets. -->
 <script lang="ts">
-  import { DELEGATE_SECRETS } from '$lib/fleet/file-changes';
-  import FileChange from '$lib/fleet/FileChange.svelte';
-  import { Notice } from '$lib/ui';
+  import { DELEGATE_SECRETS } from '#lib/fleet/file-changes.ts';
+  import FileChange from '#lib/fleet/FileChange.svelte';
+  import { Notice } from '#lib/ui/index.ts';
 </script>
 
 <Notice tone="warn">{DELEGATE_SECRETS.why}</Notice>

@@ -1,7 +1,7 @@
 <!-- The secrets that a removed or restricted member could read. -->
 <script lang="ts">
-  import { href } from '$lib/nav';
-  import { Notice } from '$lib/ui';
+  import { href } from '#lib/nav.ts';
+  import { Notice } from '#lib/ui/index.ts';
 
   let { names }: { names: string[] } = $props();
 </script>

@@ -1,7 +1,7 @@
 <!-- The place of a `{secret: NAME}` in a form. It takes the secret itself, or the name of one that exists. -->
 <script lang="ts">
-  import { watchRouting } from '$lib/paging/api';
-  import { Field } from '$lib/ui';
+  import { watchRouting } from '#lib/paging/api.ts';
+  import { Field } from '#lib/ui/index.ts';
   import SecretInput from './SecretInput.svelte';
   import { typedSecrets } from './typed';
 

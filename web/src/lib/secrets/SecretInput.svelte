@@ -1,6 +1,6 @@
 <!-- Takes the value of a receiver's secret. It is stored when the receiver is saved, and never read back. -->
 <script lang="ts">
-  import { Field, Notice } from '$lib/ui';
+  import { Field, Notice } from '#lib/ui/index.ts';
   import { watchSecrets } from './api';
   import Delegation from './Delegation.svelte';
   import { newName } from './names';

@@ -1,10 +1,10 @@
 <!-- The stored secrets, with the means to replace and erase them, and those of this node's file. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { session } from '$lib/session.svelte';
-  import { readable } from '$lib/sites/text';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { readable } from '#lib/sites/text.ts';
   import {
     Card,
     confirm,
@@ -18,7 +18,7 @@
     Text,
     Time,
     toast,
-  } from '$lib/ui';
+  } from '#lib/ui/index.ts';
   import { secretRoute, watchSecrets } from './api';
   import Delegation from './Delegation.svelte';
 
@@ -134,7 +134,7 @@
 {/if}
 
 {#if replacing}
-  {@const name = replacing}
+  {const name = $derived(replacing)}
   <Dialog
     open
     title="Replace {name}"

@@ -1,9 +1,9 @@
 // Requests for stored secrets.
-import { api } from '$lib/api';
-import { resource } from '$lib/api/resource.svelte';
-import type * as Api from '$lib/api/types';
-import { session } from '$lib/session.svelte';
-import { RELOAD_MS } from '$lib/settings/status';
+import { api } from '#lib/api/index.ts';
+import { resource } from '#lib/api/resource.svelte.ts';
+import type * as Api from '#lib/api/types.ts';
+import { session } from '#lib/session.svelte.ts';
+import { RELOAD_MS } from '#lib/settings/status.ts';
 
 export const secretRoute = (name: string) => `/v1/secrets/${encodeURIComponent(name)}`;
 

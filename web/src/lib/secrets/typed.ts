@@ -1,7 +1,7 @@
 // The secrets that are typed into a receiver's form. They wait in memory until the receiver is saved.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
-import { confirm } from '$lib/ui';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
+import { confirm } from '#lib/ui/index.ts';
 import { SvelteMap } from 'svelte/reactivity';
 import { secretRoute } from './api';
 import { isNamedIn } from './names';

@@ -1,7 +1,7 @@
 <!-- A button and dialog that write a section for the configuration file. No value typed here leaves the browser. -->
 <script lang="ts">
-  import FileChange from '$lib/fleet/FileChange.svelte';
-  import { Dialog, Field, Icon } from '$lib/ui';
+  import FileChange from '#lib/fleet/FileChange.svelte';
+  import { Dialog, Field, Icon } from '#lib/ui/index.ts';
   import type { Snippet } from 'svelte';
   import { toYaml, type Template } from './templates';
 

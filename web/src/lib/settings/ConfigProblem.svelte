@@ -1,7 +1,7 @@
 <!-- Says why the node rejected the last change of its configuration file. -->
 <script lang="ts">
-  import { sentence } from '$lib/format';
-  import { Notice } from '$lib/ui';
+  import { sentence } from '#lib/format.ts';
+  import { Notice } from '#lib/ui/index.ts';
   import type { NodeStatus } from './status';
 
   let { status }: { status: NodeStatus } = $props();

@@ -1,8 +1,8 @@
 <!-- Helps to set the address to which the links in notifications lead. -->
 <script lang="ts">
-  import { absoluteUrl } from '$lib/api';
-  import FileChangeButton from '$lib/fleet/FileChangeButton.svelte';
-  import { Field } from '$lib/ui';
+  import { absoluteUrl } from '#lib/api/index.ts';
+  import FileChangeButton from '#lib/fleet/FileChangeButton.svelte';
+  import { Field } from '#lib/ui/index.ts';
 
   let url = $state(absoluteUrl(''));
   const lines = $derived(`alerts:\n  url: ${JSON.stringify(url.trim())}`);

@@ -1,11 +1,11 @@
 <!-- The receivers of notifications with their channels, and a test message to each. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Loaded, Table } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Loaded, Table } from '#lib/ui/index.ts';
   import ConfigProblem from './ConfigProblem.svelte';
   import SendTest from './SendTest.svelte';
   import { RELOAD_MS, type NodeStatus } from './status';

@@ -1,9 +1,9 @@
 <!-- Shows which receivers would be notified of an incident with given labels. It sends nothing. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { action } from '$lib/api/resource.svelte';
-  import { ErrorMessage, Field } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { ErrorMessage, Field } from '#lib/ui/index.ts';
 
   let labels = $state('severity=critical');
   let destinations = $state.raw<Api.DestinationStatus[]>();

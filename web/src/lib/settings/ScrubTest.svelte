@@ -1,10 +1,10 @@
 <!-- Shows what this node's scrubbing rules would mask in a sample. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { plural } from '$lib/format';
-  import { CodeBlock, ErrorMessage, Field, Status, Table } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { plural } from '#lib/format.ts';
+  import { CodeBlock, ErrorMessage, Field, Status, Table } from '#lib/ui/index.ts';
   import type { NodeStatus } from './status';
 
   let { status }: { status: NodeStatus } = $props();

@@ -1,9 +1,9 @@
 <!-- Sends a test notification to one receiver and shows the outcome for each of its channels. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { action } from '$lib/api/resource.svelte';
-  import { confirm, ErrorMessage, Status } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { confirm, ErrorMessage, Status } from '#lib/ui/index.ts';
 
   /** With a `route`, the test goes there, and `receiver` is only a name to show. */
   let { receiver, route }: { receiver: string; route?: string } = $props();

@@ -1,8 +1,8 @@
 <!-- The sources of this node with their counters and last errors. -->
 <script lang="ts">
-  import { formatBytes, formatNumber } from '$lib/format';
-  import FleetButton from '$lib/forms/FleetButton.svelte';
-  import { Status, Table, Time } from '$lib/ui';
+  import { formatBytes, formatNumber } from '#lib/format.ts';
+  import FleetButton from '#lib/forms/FleetButton.svelte';
+  import { Status, Table, Time } from '#lib/ui/index.ts';
   import ConfigProblem from './ConfigProblem.svelte';
   import type { NodeStatus, Source } from './status';
 

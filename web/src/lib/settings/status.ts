@@ -1,7 +1,7 @@
 // The parts of `/v1/status` that show which settings are in effect.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
-import { resource } from '$lib/api/resource.svelte';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
+import { resource } from '#lib/api/resource.svelte.ts';
 
 export type Source = Api.SourceStatus;
 

@@ -1,10 +1,10 @@
 <!-- Creates the first administrator and signs in as them. -->
 <script lang="ts">
-  import { api, type Options } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import NewPassword from '$lib/auth/NewPassword.svelte';
-  import SignInForm from '$lib/auth/SignInForm.svelte';
-  import { ErrorMessage, Field } from '$lib/ui';
+  import { api, type Options } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import NewPassword from '#lib/auth/NewPassword.svelte';
+  import SignInForm from '#lib/auth/SignInForm.svelte';
+  import { ErrorMessage, Field } from '#lib/ui/index.ts';
   import { tick, type Snippet } from 'svelte';
 
   type Props = { options: Options; onsignedin: () => Promise<void>; children: Snippet };

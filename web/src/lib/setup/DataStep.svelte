@@ -1,12 +1,12 @@
 <!-- The ways to get first data into the node, two of them without a terminal, and what has arrived. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import RolloutResult from '$lib/fleet/RolloutResult.svelte';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { watchStatus } from '$lib/settings/status';
-  import { ErrorMessage, Loaded, Status } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import RolloutResult from '#lib/fleet/RolloutResult.svelte';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { watchStatus } from '#lib/settings/status.ts';
+  import { ErrorMessage, Loaded, Status } from '#lib/ui/index.ts';
   import { collectHostMetrics } from './documents';
   import LatestEvent from './LatestEvent.svelte';
   import type { Arrivals } from './progress';

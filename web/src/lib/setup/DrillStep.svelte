@@ -1,15 +1,15 @@
 <!-- Starts a fire drill, and reports what became of each of its notifications. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action, resource } from '$lib/api/resource.svelte';
-  import type { DrillStatus } from '$lib/api/types';
-  import { decide, getIncident, incidentPath } from '$lib/incidents/api';
-  import Deliveries from '$lib/incidents/Deliveries.svelte';
-  import { buildTimeline } from '$lib/incidents/timeline';
-  import { href } from '$lib/nav';
-  import LinkAddress from '$lib/settings/LinkAddress.svelte';
-  import { readable } from '$lib/sites/text';
-  import { ErrorMessage, Status, Text, Time } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import type { DrillStatus } from '#lib/api/types.ts';
+  import { decide, getIncident, incidentPath } from '#lib/incidents/api.ts';
+  import Deliveries from '#lib/incidents/Deliveries.svelte';
+  import { buildTimeline } from '#lib/incidents/timeline.ts';
+  import { href } from '#lib/nav.ts';
+  import LinkAddress from '#lib/settings/LinkAddress.svelte';
+  import { readable } from '#lib/sites/text.ts';
+  import { ErrorMessage, Status, Text, Time } from '#lib/ui/index.ts';
   import { DRILL_LABEL } from './progress';
 
   type Props = { drill: DrillStatus | undefined; hasRoute: boolean; onchange: () => Promise<void> };
@@ -81,8 +81,7 @@
   {/if}
   {#if hasRoute}
     <button
-      class="button"
-      class:primary={!wasSent}
+      class={['button', { primary: !wasSent }]}
       type="button"
       aria-disabled={start.busy}
       onclick={() => start.run()}

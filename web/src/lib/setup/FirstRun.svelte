@@ -1,8 +1,8 @@
 <!-- The choice on a node without accounts: create the administrator, or join a cluster and use its accounts. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { session } from '$lib/session.svelte';
-  import { Field, Tabs } from '$lib/ui';
+  import { session } from '#lib/session.svelte.ts';
+  import { Field, Tabs } from '#lib/ui/index.ts';
   import CreateAdmin from './CreateAdmin.svelte';
   import JoinCluster from './JoinCluster.svelte';
 

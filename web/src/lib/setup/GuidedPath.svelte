@@ -1,9 +1,9 @@
 <!-- The steps that follow signing in: data arrives, a rule watches it, somebody is told, and a drill proves that. -->
 <script lang="ts">
-  import { resource, type Resource } from '$lib/api/resource.svelte';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Loaded, Notice, Text } from '$lib/ui';
+  import { resource, type Resource } from '#lib/api/resource.svelte.ts';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Loaded, Notice, Text } from '#lib/ui/index.ts';
   import DataStep from './DataStep.svelte';
   import DrillStep from './DrillStep.svelte';
   import { loadProgress, STEPS, stepsLeft, type Progress, type StepName } from './progress';

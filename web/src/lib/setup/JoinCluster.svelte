@@ -1,11 +1,11 @@
 <!-- Joins a cluster with a ticket, or by address after a member has compared four words. -->
 <script lang="ts">
-  import { api, type Options } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { action } from '$lib/api/resource.svelte';
-  import { autofocus } from '$lib/ui/focus';
-  import { session } from '$lib/session.svelte';
-  import { ErrorMessage, Field } from '$lib/ui';
+  import { api, type Options } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { autofocus } from '#lib/ui/focus.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { ErrorMessage, Field } from '#lib/ui/index.ts';
   import { onDestroy, type Snippet } from 'svelte';
 
   type Props = { options: Options; onjoined: (member: string) => void; children: Snippet };

@@ -4,8 +4,8 @@
 </script>
 
 <script lang="ts">
-  import { href } from '$lib/nav';
-  import { Icon, Status, Text } from '$lib/ui';
+  import { href } from '#lib/nav.ts';
+  import { Icon, Status, Text } from '#lib/ui/index.ts';
 
   let { event }: { event: EventRow | undefined } = $props();
 
@@ -18,7 +18,7 @@
   }
 </script>
 
-<div class="box" class:received={event}>
+<div class={['box', { received: event }]}>
   <p role="status">
     {#if event}
       <Status tone="good">Event received</Status>

@@ -1,9 +1,9 @@
 <!-- How to get the pages of an ntfy receiver onto a phone. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { getDocument } from '$lib/documents/api';
-  import { Draft, pathOf } from '$lib/forms/draft';
-  import { CodeBlock, ErrorMessage, Text } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { getDocument } from '#lib/documents/api.ts';
+  import { Draft, pathOf } from '#lib/forms/draft.ts';
+  import { CodeBlock, ErrorMessage, Text } from '#lib/ui/index.ts';
 
   let { receiver }: { receiver: string } = $props();
 

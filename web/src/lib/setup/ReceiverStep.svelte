@@ -1,12 +1,12 @@
 <!-- Adds a receiver, routes incidents to it, and shows who is told now. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import Remedy from '$lib/fleet/Remedy.svelte';
-  import DocumentForm from '$lib/forms/DocumentForm.svelte';
-  import { href } from '$lib/nav';
-  import Problems from '$lib/paging/Problems.svelte';
-  import { session } from '$lib/session.svelte';
-  import { ErrorMessage, Field, Status, Text } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import Remedy from '#lib/fleet/Remedy.svelte';
+  import DocumentForm from '#lib/forms/DocumentForm.svelte';
+  import { href } from '#lib/nav.ts';
+  import Problems from '#lib/paging/Problems.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { ErrorMessage, Field, Status, Text } from '#lib/ui/index.ts';
   import { phoneReceiver, routeTo } from './documents';
   import PhoneSubscription from './PhoneSubscription.svelte';
   import { hasProblem, type Routing } from './progress';
@@ -51,7 +51,7 @@
 </script>
 
 {#each routing.destinations as destination, index (index)}
-  {@const { receiver, policy, muted_by } = destination}
+  {const { receiver, policy, muted_by } = $derived(destination)}
   <Status tone={muted_by || hasProblem(routing, destination) ? 'warn' : 'good'}>
     Urgent incidents go to the {receiver ? 'receiver' : 'policy'}
     <strong><Text text={receiver ?? policy ?? ''} /></strong>.
@@ -69,7 +69,7 @@
 {:else}
   <p>Where should incidents of medium severity and above go?</p>
   {#if routing.receivers.length > 0 && !route.busy && !way}
-    {@const options = routing.receivers.map((value) => ({ value, label: value }))}
+    {const options = $derived(routing.receivers.map((value) => ({ value, label: value })))}
     <Field label="Existing receiver" {options} bind:value={existing} />
     <button class="button" type="button" onclick={() => route.run(existing ?? routing.receivers[0])}>
       Use this receiver

@@ -1,10 +1,10 @@
 <!-- Offers an administrator's token while there is none: without one, recovery needs a shell on a node. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action, resource } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { CodeBlock, ErrorMessage, Notice } from '$lib/ui';
-  import { autofocus } from '$lib/ui/focus';
+  import { api } from '#lib/api/index.ts';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { CodeBlock, ErrorMessage, Notice } from '#lib/ui/index.ts';
+  import { autofocus } from '#lib/ui/focus.ts';
 
   let { user }: { user: string } = $props();
 

@@ -1,13 +1,13 @@
 <!-- Offers the packs for the data that has arrived. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { plural } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { PACKS, type Pack } from '$lib/packs/catalog';
-  import { isSeen } from '$lib/packs/detect';
-  import PackOffer from '$lib/packs/PackOffer.svelte';
-  import type { Rule } from '$lib/rules/api';
-  import { Loaded } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { plural } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { PACKS, type Pack } from '#lib/packs/catalog.ts';
+  import { isSeen } from '#lib/packs/detect.ts';
+  import PackOffer from '#lib/packs/PackOffer.svelte';
+  import type { Rule } from '#lib/rules/api.ts';
+  import { Loaded } from '#lib/ui/index.ts';
   import type { Arrivals } from './progress';
 
   let { arrivals, rules, onchange }: { arrivals: Arrivals; rules: Rule[]; onchange: () => Promise<void> } = $props();

@@ -1,12 +1,12 @@
 <!-- Commands and configuration for common senders, with this node's address and a new writer token filled in. -->
 <script lang="ts">
-  import { absoluteUrl, api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import { href } from '$lib/nav';
-  import type { Token } from '$lib/people/api';
-  import { session } from '$lib/session.svelte';
-  import { configFile, type NodeStatus } from '$lib/settings/status';
-  import { CodeBlock, ErrorMessage, Tabs } from '$lib/ui';
+  import { absoluteUrl, api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { href } from '#lib/nav.ts';
+  import type { Token } from '#lib/people/api.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { configFile, type NodeStatus } from '#lib/settings/status.ts';
+  import { CodeBlock, ErrorMessage, Tabs } from '#lib/ui/index.ts';
   import { SENDERS } from './snippets';
 
   let { status }: { status: NodeStatus } = $props();

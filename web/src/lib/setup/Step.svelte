@@ -1,6 +1,6 @@
 <!-- One numbered step of the setup. -->
 <script lang="ts">
-  import { Icon } from '$lib/ui';
+  import { Icon } from '#lib/ui/index.ts';
   import type { Snippet } from 'svelte';
 
   type Props = { number: number; title: string; status: 'done' | 'current' | 'later'; children?: Snippet };

@@ -1,6 +1,6 @@
 // The documents that the guided path writes for the user.
-import { listDocuments, saveDocument } from '$lib/documents/api';
-import { suggestId } from '$lib/forms/suggestions';
+import { listDocuments, saveDocument } from '#lib/documents/api.ts';
+import { suggestId } from '#lib/forms/suggestions.ts';
 import { stringify } from 'yaml';
 
 const STEM_LENGTH_MAX = 48;

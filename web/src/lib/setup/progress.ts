@@ -1,9 +1,9 @@
 // How far the guided path has come. Nothing of it is stored: each step is done when the node's state says so.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
-import { listIncidents } from '$lib/incidents/api';
-import { isSeen } from '$lib/packs/detect';
-import { USER_EVENTS } from '$lib/packs/filters';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
+import { listIncidents } from '#lib/incidents/api.ts';
+import { isSeen } from '#lib/packs/detect.ts';
+import { USER_EVENTS } from '#lib/packs/filters.ts';
 import type { EventRow } from './LatestEvent.svelte';
 
 export const STEPS = {

@@ -1,10 +1,10 @@
 <!-- Notices for the whole application: an unreachable node, paused updates, and a session that is about to end. -->
 <script lang="ts">
-  import { live } from '$lib/api/live.svelte';
-  import { formatZoned } from '$lib/format';
-  import { preferences } from '$lib/preferences.svelte';
-  import { session } from '$lib/session.svelte';
-  import { Notice, now, toast } from '$lib/ui';
+  import { live } from '#lib/api/live.svelte.ts';
+  import { formatZoned } from '#lib/format.ts';
+  import { preferences } from '#lib/preferences.svelte.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Notice, now, toast } from '#lib/ui/index.ts';
 
   const WARN_MS = 5 * 60_000;
   /** A session lasts an hour. Activity renews it once it is ten minutes old. */

@@ -1,8 +1,8 @@
 <!-- The keyboard shortcuts of the current page, and a glossary. -->
 <script lang="ts">
-  import { preferences } from '$lib/preferences.svelte';
-  import { shortcutGroups } from '$lib/shortcuts.svelte';
-  import { Checkbox } from '$lib/ui';
+  import { preferences } from '#lib/preferences.svelte.ts';
+  import { shortcutGroups } from '#lib/shortcuts.svelte.ts';
+  import { Checkbox } from '#lib/ui/index.ts';
   import Keys from './Keys.svelte';
 </script>
 

@@ -1,8 +1,8 @@
 <!-- The number of open incidents, for the navigation. Nothing is shown to users who may not list them. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
 
   const params = { state: 'open', limit: 20 };
   const open = resource((signal) => api.get<Api.Incidents>('/v1/incidents', { params, signal }), {

@@ -1,8 +1,8 @@
 <!-- Leads to the guide about the current page. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { href, routePath } from '$lib/nav';
-  import { Icon } from '$lib/ui';
+  import { href, routePath } from '#lib/nav.ts';
+  import { Icon } from '#lib/ui/index.ts';
   import { guidePath } from './sections';
 </script>
 

@@ -1,12 +1,12 @@
 <!-- Global shortcuts and the dialogs that they open. -->
 <script lang="ts">
   import { goto } from '$app/navigation';
-  import { rememberedHref } from '$lib/memory.svelte';
-  import { preferences } from '$lib/preferences.svelte';
-  import { session } from '$lib/session.svelte';
-  import { handleShortcut, shortcuts } from '$lib/shortcuts.svelte';
-  import { Checkbox, Dialog, Field } from '$lib/ui';
-  import TimeZoneField from '$lib/ui/TimeZoneField.svelte';
+  import { rememberedHref } from '#lib/memory.svelte.ts';
+  import { preferences } from '#lib/preferences.svelte.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { handleShortcut, shortcuts } from '#lib/shortcuts.svelte.ts';
+  import { Checkbox, Dialog, Field } from '#lib/ui/index.ts';
+  import TimeZoneField from '#lib/ui/TimeZoneField.svelte';
   import Help from './Help.svelte';
   import { overlays } from './overlays.svelte';
   import Palette from './Palette.svelte';

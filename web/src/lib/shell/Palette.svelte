@@ -1,13 +1,13 @@
 <!-- The command palette: pages, the current page's commands, the catalogue and a search, filtered as the user types. -->
 <script lang="ts">
   import { goto } from '$app/navigation';
-  import { resource } from '$lib/api/resource.svelte';
-  import { rememberedHref, sharedRange } from '$lib/memory.svelte';
-  import { navigate } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { shortcutGroups } from '$lib/shortcuts.svelte';
-  import { pastedTraceId } from '$lib/traces/id';
-  import { ErrorMessage, Text } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { rememberedHref, sharedRange } from '#lib/memory.svelte.ts';
+  import { navigate } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { shortcutGroups } from '#lib/shortcuts.svelte.ts';
+  import { pastedTraceId } from '#lib/traces/id.ts';
+  import { ErrorMessage, Text } from '#lib/ui/index.ts';
   import { tick } from 'svelte';
   import type { Listing, Source } from './catalogue';
   import Keys from './Keys.svelte';

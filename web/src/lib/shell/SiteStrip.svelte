@@ -1,11 +1,11 @@
 <!-- The cluster at a glance: a letter for each node, and how many are connected. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import { plural } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { Site } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { plural } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { Site } from '#lib/ui/index.ts';
 
   const MAX_LETTERS = 8;
   const STATES: Record<string, 'self' | 'ok' | 'missing'> = {

@@ -1,7 +1,7 @@
 <!-- Switches between the light and the dark theme. -->
 <script lang="ts">
-  import { preferences } from '$lib/preferences.svelte';
-  import { Icon } from '$lib/ui';
+  import { preferences } from '#lib/preferences.svelte.ts';
+  import { Icon } from '#lib/ui/index.ts';
   import { MediaQuery } from 'svelte/reactivity';
 
   const systemIsDark = new MediaQuery('prefers-color-scheme: dark');

@@ -2,10 +2,10 @@
 <script lang="ts">
   import { afterNavigate } from '$app/navigation';
   import { page } from '$app/state';
-  import { rememberedHref } from '$lib/memory.svelte';
-  import { href, routePath } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Icon, Tabs } from '$lib/ui';
+  import { rememberedHref } from '#lib/memory.svelte.ts';
+  import { href, routePath } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Icon, Tabs } from '#lib/ui/index.ts';
   import Brand from './Brand.svelte';
   import IncidentCount from './IncidentCount.svelte';
   import Keys from './Keys.svelte';
@@ -45,7 +45,7 @@
     >
       <Icon name="menu" />
     </button>
-    <nav id="main-menu" aria-label="Main" class:open={menuOpen}>
+    <nav id="main-menu" aria-label="Main" class={{ open: menuOpen }}>
       {#each sections as section (section.label)}
         <a
           class="tab"
@@ -76,7 +76,7 @@
     </div>
   </div>
   {#if current && pages.length > 1}
-    <div class="section" class:search={here?.path === '/search'}>
+    <div class={['section', { search: here?.path === '/search' }]}>
       {#if here?.group}
         <nav class="groups" aria-label={current.label}>
           {#each firstOfGroups as first (first.group)}

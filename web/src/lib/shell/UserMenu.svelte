@@ -1,8 +1,8 @@
 <!-- The menu with the user's profile, preferences, help and sign-out. -->
 <script lang="ts">
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Icon, Popover, toast } from '$lib/ui';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Icon, Popover, toast } from '#lib/ui/index.ts';
   import { overlays } from './overlays.svelte';
   import { tick } from 'svelte';
 

@@ -1,14 +1,14 @@
 // What the command palette finds besides commands. This file and its lists are loaded once something is typed.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
-import { builtins } from '$lib/dashboards/builtin';
-import { listDashboards } from '$lib/dashboards/store';
-import { listEntities } from '$lib/entities/api';
-import { entityPath, type EntityKind } from '$lib/entities/paths';
-import { readManual } from '$lib/manual/api';
-import { headingsOf, settingsOf } from '$lib/manual/outline';
-import { rulePath } from '$lib/rules/api';
-import { session, type Permission } from '$lib/session.svelte';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
+import { builtins } from '#lib/dashboards/builtin.ts';
+import { listDashboards } from '#lib/dashboards/store.ts';
+import { listEntities } from '#lib/entities/api.ts';
+import { entityPath, type EntityKind } from '#lib/entities/paths.ts';
+import { readManual } from '#lib/manual/api.ts';
+import { headingsOf, settingsOf } from '#lib/manual/outline.ts';
+import { rulePath } from '#lib/rules/api.ts';
+import { session, type Permission } from '#lib/session.svelte.ts';
 import { allowedSections } from './sections';
 
 export interface Entry {

@@ -1,5 +1,5 @@
 // The navigation, arranged by what people come to do: sections in the top bar, and the pages of each as tabs.
-import type { Permission } from '$lib/session.svelte';
+import type { Permission } from '#lib/session.svelte.ts';
 
 export interface Destination {
   label: string;

@@ -1,12 +1,12 @@
 <!-- The state of the archive that old events move to. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import FileChangeButton from '$lib/fleet/FileChangeButton.svelte';
-  import { formatBytes, formatNumber, plural } from '$lib/format';
-  import { session } from '$lib/session.svelte';
-  import { Card, Loaded, Notice } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import FileChangeButton from '#lib/fleet/FileChangeButton.svelte';
+  import { formatBytes, formatNumber, plural } from '#lib/format.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Loaded, Notice } from '#lib/ui/index.ts';
   import { readable } from './text';
 
   const LINES = 'archive:\n  to: file:///mnt/archive';

@@ -1,11 +1,11 @@
 <!-- The latest audit events: who did what. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { href } from '$lib/nav';
-  import { runQuery } from '$lib/search/query';
-  import { text } from '$lib/search/row';
-  import { zoneName } from '$lib/time-zone';
-  import { Card, Empty, Loaded, Table, Time } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { href } from '#lib/nav.ts';
+  import { runQuery } from '#lib/search/query.ts';
+  import { text } from '#lib/search/row.ts';
+  import { zoneName } from '#lib/time-zone.ts';
+  import { Card, Empty, Loaded, Table, Time } from '#lib/ui/index.ts';
 
   const QUERY = { q: 'event.outcome:*', class: 'audit', from: '-30d', to: 'now' };
 

@@ -1,9 +1,9 @@
 <!-- The state of each node's hash chains, summed over its logs (a node starts a new log at every start). -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatNumber } from '$lib/format';
-  import { Card, Loaded, Status, Table } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatNumber } from '#lib/format.ts';
+  import { Card, Loaded, Status, Table } from '#lib/ui/index.ts';
   import type { Cluster } from './peers';
   import { shortId } from './text';
 

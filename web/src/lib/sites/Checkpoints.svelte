@@ -1,12 +1,12 @@
 <!-- Signed checkpoints, newest first, and the nodes that witnessed each. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatNumber } from '$lib/format';
-  import { session } from '$lib/session.svelte';
-  import { zoneName } from '$lib/time-zone';
-  import { Card, Empty, Loaded, Status, Table, Time, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatNumber } from '#lib/format.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { zoneName } from '#lib/time-zone.ts';
+  import { Card, Empty, Loaded, Status, Table, Time, toast } from '#lib/ui/index.ts';
   import { readable, shortId } from './text';
 
   const PATH = '/v1/audit/checkpoints';

@@ -1,10 +1,10 @@
 <!-- How many of this node's events would survive the loss of its disk. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatNumber, plural } from '$lib/format';
-  import { Card, Loaded, Notice, Status, Time } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatNumber, plural } from '#lib/format.ts';
+  import { Card, Loaded, Notice, Status, Time } from '#lib/ui/index.ts';
   import Meter from './Meter.svelte';
   import { readable } from './text';
 

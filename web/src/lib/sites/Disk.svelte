@@ -1,11 +1,11 @@
 <!-- Disk use and the warnings of the node that serves this page. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatBytes, formatDuration, formatNumber } from '$lib/format';
-  import { session } from '$lib/session.svelte';
-  import { Card, Loaded, Notice } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatBytes, formatDuration, formatNumber } from '#lib/format.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Loaded, Notice } from '#lib/ui/index.ts';
   import Meter from './Meter.svelte';
   import { readable } from './text';
 

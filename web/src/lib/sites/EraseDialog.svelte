@@ -1,11 +1,11 @@
 <!-- Erasure in two steps: a dry run that shows what matches, then the confirmation with a reason. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { action } from '$lib/api/resource.svelte';
-  import { formatNumber, plural } from '$lib/format';
-  import { Checkbox, Dialog, Field, Notice, Time, toast } from '$lib/ui';
-  import { autofocus } from '$lib/ui/focus';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { formatNumber, plural } from '#lib/format.ts';
+  import { Checkbox, Dialog, Field, Notice, Time, toast } from '#lib/ui/index.ts';
+  import { autofocus } from '#lib/ui/focus.ts';
   import { bounds, emptySelection } from './selection';
   import SelectionFields from './SelectionFields.svelte';
 
@@ -59,7 +59,7 @@
   {onclose}
 >
   {#if preview}
-    {@const { found, request } = preview}
+    {const { found, request } = $derived(preview)}
     <h3 tabindex="-1" {@attach autofocus}>
       {plural(found.events, 'event')} found for <code>{request.where}</code>
     </h3>
@@ -89,7 +89,12 @@
       {#each account.warnings ?? [] as warning (warning)}<Notice tone="warn">Note: {warning}.</Notice>{/each}
     {/each}
     {#if found.series?.series}
-      {@const { series, samples, samples_of_other_times: otherTimes, unlabelled_values: unlabelled } = found.series}
+      {const {
+        series,
+        samples,
+        samples_of_other_times: otherTimes,
+        unlabelled_values: unlabelled,
+      } = $derived(found.series)}
       <Notice tone="bad">
         This erases <strong>{plural(series, 'series', 'series')}</strong> of metrics, with {plural(samples, 'sample')}.
         {#if otherTimes}Of these, {formatNumber(otherTimes)} lie outside the chosen times, but arrived in the same hour.{/if}

@@ -1,12 +1,12 @@
 <!-- Erasure requests, newest first, with their progress across the cluster. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatNumber } from '$lib/format';
-  import { session } from '$lib/session.svelte';
-  import { zoneName } from '$lib/time-zone';
-  import { Card, Empty, Loaded, Status, Table, Time } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatNumber } from '#lib/format.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { zoneName } from '#lib/time-zone.ts';
+  import { Card, Empty, Loaded, Status, Table, Time } from '#lib/ui/index.ts';
   import EraseDialog from './EraseDialog.svelte';
   import { erasureState, type Erasure } from './erasures';
   import ReceiptsDialog from './ReceiptsDialog.svelte';
@@ -58,7 +58,7 @@
           hasDetail={(erasure) => awaited(erasure).length > 0}
         >
           {#snippet row(erasure)}
-            {@const { label, tone } = erasureState(erasure.state)}
+            {const { label, tone } = $derived(erasureState(erasure.state))}
             <th scope="row">{erasure.reason}</th>
             <td><Status {tone}>{label}</Status></td>
             <td><Time value={erasure.at} /></td>

@@ -1,9 +1,9 @@
 <!-- The form that places a legal hold. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import MatchCount from '$lib/search/MatchCount.svelte';
-  import { Dialog, Field, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import MatchCount from '#lib/search/MatchCount.svelte';
+  import { Dialog, Field, toast } from '#lib/ui/index.ts';
   import { bounds, emptySelection } from './selection';
   import SelectionFields from './SelectionFields.svelte';
 

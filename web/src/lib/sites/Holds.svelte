@@ -1,12 +1,12 @@
 <!-- Legal holds, active ones first, with the actions to place and release them. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatTime } from '$lib/format';
-  import { session } from '$lib/session.svelte';
-  import { zoneName } from '$lib/time-zone';
-  import { Card, Empty, Loaded, Status, Table, Time, confirm, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatTime } from '#lib/format.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { zoneName } from '#lib/time-zone.ts';
+  import { Card, Empty, Loaded, Status, Table, Time, confirm, toast } from '#lib/ui/index.ts';
   import HoldDialog from './HoldDialog.svelte';
 
   const columns = $derived([

@@ -1,10 +1,10 @@
 <!-- Creates a one-time ticket for a new node and shows it as a command and a QR code. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { action } from '$lib/api/resource.svelte';
-  import { Card, CodeBlock, CopyButton, Dialog, Field, QrCode, Time } from '$lib/ui';
-  import { autofocus } from '$lib/ui/focus';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { Card, CodeBlock, CopyButton, Dialog, Field, QrCode, Time } from '#lib/ui/index.ts';
+  import { autofocus } from '#lib/ui/focus.ts';
   import { ROLES } from './roles';
 
   const LIFETIMES = [

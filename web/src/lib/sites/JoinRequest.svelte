@@ -1,9 +1,9 @@
 <!-- A node that asks to join: the four words to compare, and the decision. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import { session } from '$lib/session.svelte';
-  import { Card, ErrorMessage, Time, confirm, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, ErrorMessage, Time, confirm, toast } from '#lib/ui/index.ts';
   import { peerPath, type Peer } from './peers';
   import { shortId } from './text';
 

@@ -1,10 +1,10 @@
 <!-- Everything known about one member, and its lag per log. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatBytes, formatNumber, plural } from '$lib/format';
-  import { Loaded, Status, Table, Time } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatBytes, formatNumber, plural } from '#lib/format.ts';
+  import { Loaded, Status, Table, Time } from '#lib/ui/index.ts';
   import { appearance, isUnreachable, peerPath, type Peer } from './peers';
   import { readable, shortLog } from './text';
 
@@ -35,7 +35,7 @@
     <dd>{peer.role}</dd>
   </div>
   {#if peer.grants}
-    {@const { classes, sites, users } = peer.grants}
+    {const { classes, sites, users } = $derived(peer.grants)}
     <div>
       <dt>May read</dt>
       <dd>

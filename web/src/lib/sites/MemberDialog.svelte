@@ -1,13 +1,13 @@
 <!-- A member's details, and the forms to rename it, change its role or remove it. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { action } from '$lib/api/resource.svelte';
-  import { sentence } from '$lib/format';
-  import Rotation from '$lib/secrets/Rotation.svelte';
-  import { session } from '$lib/session.svelte';
-  import { Checkbox, Dialog, Field, Notice, toast } from '$lib/ui';
-  import { autofocus } from '$lib/ui/focus';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { sentence } from '#lib/format.ts';
+  import Rotation from '#lib/secrets/Rotation.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { Checkbox, Dialog, Field, Notice, toast } from '#lib/ui/index.ts';
+  import { autofocus } from '#lib/ui/focus.ts';
   import MemberDetails from './MemberDetails.svelte';
   import { isUnreachable, peerPath, type Peer } from './peers';
   import RoleFields from './RoleFields.svelte';

@@ -1,7 +1,7 @@
 <!-- The table of cluster members: state, lag in both directions and the reason for it. -->
 <script lang="ts">
-  import { formatDuration } from '$lib/format';
-  import { Site, Status, Table, Time } from '$lib/ui';
+  import { formatDuration } from '#lib/format.ts';
+  import { Site, Status, Table, Time } from '#lib/ui/index.ts';
   import { appearance, formatLag, isUnreachable, type Peer } from './peers';
   import { readable } from './text';
 
@@ -20,7 +20,7 @@
 
 <Table label="Members" {columns} rows={peers} key={(peer) => peer.node} hasDetail={(peer) => peer.reason !== ''}>
   {#snippet row(peer)}
-    {@const { label, tone, mark } = appearance(peer)}
+    {const { label, tone, mark } = $derived(appearance(peer))}
     <th scope="row">
       <span class="name">
         <Site name={peer.name} state={mark} />

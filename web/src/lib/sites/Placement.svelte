@@ -1,10 +1,10 @@
 <!-- Who keeps whose events, for each class that is not kept everywhere. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatDuration } from '$lib/format';
-  import { Card, Loaded, Status, Table, Time, type Tone } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatDuration } from '#lib/format.ts';
+  import { Card, Loaded, Status, Table, Time, type Tone } from '#lib/ui/index.ts';
 
   const STATES: Record<Api.CopyState, { tone: Tone; remark: string }> = {
     complete: { tone: 'good', remark: '' },

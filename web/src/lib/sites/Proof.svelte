@@ -1,8 +1,8 @@
 <!-- Downloads the proof of one event, which can be checked without a node. -->
 <script lang="ts">
-  import { download } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import { Card, ErrorMessage, Field } from '$lib/ui';
+  import { download } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { Card, ErrorMessage, Field } from '#lib/ui/index.ts';
 
   let id = $state('');
 

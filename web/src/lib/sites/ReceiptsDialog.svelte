@@ -1,9 +1,9 @@
 <!-- The receipts of one erasure request, node by node. -->
 <script lang="ts">
-  import { saveFile } from '$lib/api';
-  import { formatNumber } from '$lib/format';
-  import { zoneName } from '$lib/time-zone';
-  import { Dialog, Notice, Status, Table, Time } from '$lib/ui';
+  import { saveFile } from '#lib/api/index.ts';
+  import { formatNumber } from '#lib/format.ts';
+  import { zoneName } from '#lib/time-zone.ts';
+  import { Dialog, Notice, Status, Table, Time } from '#lib/ui/index.ts';
   import { erasureState, type Erasure } from './erasures';
   import { shortId } from './text';
 
@@ -38,7 +38,7 @@
   </dl>
   <Table label="Receipts" columns={['Node', 'State', `Since (${zoneName()})`, ...counted]} rows={erasure.members}>
     {#snippet row(receipt)}
-      {@const { label, tone } = erasureState(receipt.state)}
+      {const { label, tone } = $derived(erasureState(receipt.state))}
       <th scope="row">{receipt.node}{receipt.removed ? ' (removed)' : ''}</th>
       <td><Status {tone}>{label}</Status></td>
       <td><Time value={receipt.since} /></td>

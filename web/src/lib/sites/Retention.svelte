@@ -1,10 +1,10 @@
 <!-- Retention rules per event class: what is stored, what expires next and what protects it. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import FleetButton from '$lib/forms/FleetButton.svelte';
-  import { Card, Loaded, Notice } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import FleetButton from '#lib/forms/FleetButton.svelte';
+  import { Card, Loaded, Notice } from '#lib/ui/index.ts';
   import RetentionTable from './RetentionTable.svelte';
   import { formatAge, readable } from './text';
 

@@ -1,8 +1,8 @@
 <!-- The retention rule of each class that is in use, with what is stored and what expires. -->
 <script lang="ts">
-  import type * as Api from '$lib/api/types';
-  import { capitalize, formatBytes, formatNumber } from '$lib/format';
-  import { Table, Time } from '$lib/ui';
+  import type * as Api from '#lib/api/types.ts';
+  import { capitalize, formatBytes, formatNumber } from '#lib/format.ts';
+  import { Table, Time } from '#lib/ui/index.ts';
   import Meter from './Meter.svelte';
   import { formatAge } from './text';
 

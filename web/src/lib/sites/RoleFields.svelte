@@ -1,11 +1,11 @@
 <!-- Chooses a member's role, and what a restricted member is granted. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { capitalize } from '$lib/format';
-  import { Checkbox, Field, Loaded, Notice } from '$lib/ui';
-  import { autofocus } from '$lib/ui/focus';
+  import { api } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { capitalize } from '#lib/format.ts';
+  import { Checkbox, Field, Loaded, Notice } from '#lib/ui/index.ts';
+  import { autofocus } from '#lib/ui/focus.ts';
   import { ROLES, type RoleForm } from './roles';
 
   let { form = $bindable(), otherSites }: { form: RoleForm; otherSites: string[] } = $props();

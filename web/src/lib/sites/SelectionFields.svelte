@@ -1,7 +1,7 @@
 <!-- Form fields that select events by filter, time and class. -->
 <script lang="ts">
-  import { zoneName } from '$lib/time-zone';
-  import { Field } from '$lib/ui';
+  import { zoneName } from '#lib/time-zone.ts';
+  import { Field } from '#lib/ui/index.ts';
   import type { Selection } from './selection';
 
   let {

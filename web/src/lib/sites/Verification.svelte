@@ -1,10 +1,10 @@
 <!-- Checks stored events against their signatures: the latest result, progress, and any damage. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { action, resource } from '$lib/api/resource.svelte';
-  import { formatBytes, formatDuration, formatNumber, plural } from '$lib/format';
-  import { Card, ErrorMessage, Loaded, Notice, Status, Time } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import { formatBytes, formatDuration, formatNumber, plural } from '#lib/format.ts';
+  import { Card, ErrorMessage, Loaded, Notice, Status, Time } from '#lib/ui/index.ts';
   import Meter from './Meter.svelte';
   import { readable, shortLog } from './text';
 
@@ -23,7 +23,7 @@
 <Card title="Verification">
   <Loaded resource={status}>
     {#snippet children({ verify, scrub_every_s, last_whole, open, healed })}
-      {@const damages = open.length > 0 ? open : verify.damages}
+      {const damages = $derived(open.length > 0 ? open : verify.damages)}
       <div role="status">
         {#if open.length > 0}<Status tone="bad">Damage in {plural(open.length, 'place')}</Status>
         {:else if running}<Status tone="neutral">Verifying…</Status>

@@ -1,5 +1,5 @@
 // Erasure requests and their per-site receipts as the API reports them.
-import type * as Api from '$lib/api/types';
+import type * as Api from '#lib/api/types.ts';
 
 export type Receipt = Api.MemberErasure;
 

@@ -1,7 +1,7 @@
 // Cluster members as the API reports them, and how their state is presented.
-import type * as Api from '$lib/api/types';
-import { plural } from '$lib/format';
-import type { Tone } from '$lib/ui';
+import type * as Api from '#lib/api/types.ts';
+import { plural } from '#lib/format.ts';
+import type { Tone } from '#lib/ui/index.ts';
 
 export type Peer = Api.PeerStatus;
 

@@ -1,5 +1,5 @@
 // The set of events that an erasure or a legal hold applies to, as entered in a form.
-import { fromWall } from '$lib/time-zone';
+import { fromWall } from '#lib/time-zone.ts';
 
 /** `from` and `to` are values of `datetime-local` inputs, in the chosen zone. An empty `class` means all classes. */
 export type Selection = { filter: string; from: string; to: string; class: string };

@@ -1,5 +1,5 @@
 // Small text helpers for the Sites pages.
-import { formatDuration, formatTimesIn, plural, sentence } from '$lib/format';
+import { formatDuration, formatTimesIn, plural, sentence } from '#lib/format.ts';
 
 const DAY_S = 86_400;
 

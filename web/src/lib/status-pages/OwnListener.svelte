@@ -1,6 +1,6 @@
 <!-- How to put the status pages on the internet without the rest of the node. -->
 <script lang="ts">
-  import FileChangeButton from '$lib/fleet/FileChangeButton.svelte';
+  import FileChangeButton from '#lib/fleet/FileChangeButton.svelte';
 
   const LINES = 'status_page:\n  listen: 0.0.0.0:8081';
 </script>

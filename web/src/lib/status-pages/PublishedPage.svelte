@@ -1,11 +1,11 @@
 <!-- One published status page: its link, components and notices, and what can be posted on it. -->
 <script lang="ts">
-  import { absoluteUrl } from '$lib/api';
-  import Remedy from '$lib/fleet/Remedy.svelte';
-  import Pager from '$lib/incidents/Pager.svelte';
-  import { sentence } from '$lib/format';
-  import { session } from '$lib/session.svelte';
-  import { Card, confirm, CopyButton, Dialog, Notice, Status, Table, Time, toast } from '$lib/ui';
+  import { absoluteUrl } from '#lib/api/index.ts';
+  import Remedy from '#lib/fleet/Remedy.svelte';
+  import Pager from '#lib/incidents/Pager.svelte';
+  import { sentence } from '#lib/format.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, confirm, CopyButton, Dialog, Notice, Status, Table, Time, toast } from '#lib/ui/index.ts';
   import { retract, STAGES, STATES, type Announcement, type Overview } from './api';
   import OwnListener from './OwnListener.svelte';
   import Subscribers from './Subscribers.svelte';

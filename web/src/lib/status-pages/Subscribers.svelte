@@ -1,9 +1,9 @@
 <!-- The e-mail addresses of a status page. Reading them is audited, so they are loaded only on request. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import type { Subscriber } from '$lib/api/types';
-  import Pager from '$lib/incidents/Pager.svelte';
-  import { confirm, Empty, Loaded, Notice, Table, Time, toast } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type { Subscriber } from '#lib/api/types.ts';
+  import Pager from '#lib/incidents/Pager.svelte';
+  import { confirm, Empty, Loaded, Notice, Table, Time, toast } from '#lib/ui/index.ts';
   import { listSubscribers, removeSubscriber } from './api';
 
   let { page, onchange }: { page: string; onchange: () => void } = $props();

@@ -1,9 +1,9 @@
 <!-- Announces a disruption or maintenance on a status page, or updates one. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import type { StatusPageImpact, StatusPageStage } from '$lib/api/types';
-  import { fromWall, toWall, zoneName } from '$lib/time-zone';
-  import { Checkbox, Dialog, Field, toast } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type { StatusPageImpact, StatusPageStage } from '#lib/api/types.ts';
+  import { fromWall, toWall, zoneName } from '#lib/time-zone.ts';
+  import { Checkbox, Dialog, Field, toast } from '#lib/ui/index.ts';
   import { postUpdate, STAGES, STATES, type Announcement, type Overview } from './api';
 
   let { page, onchange }: { page: Overview; onchange: () => void } = $props();

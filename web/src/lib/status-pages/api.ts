@@ -1,7 +1,7 @@
 // The routes of status pages, and the words for their states.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
-import type { Tone } from '$lib/ui';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
+import type { Tone } from '#lib/ui/index.ts';
 
 export type Overview = Api.StatusPageOverview;
 export type Announcement = Api.StatusPageNotice;

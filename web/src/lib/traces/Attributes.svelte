@@ -1,8 +1,8 @@
 <!-- Attributes by name. With a scope, each leads to the other traces that have the same value. -->
 <script lang="ts">
-  import LongText from '$lib/search/LongText.svelte';
-  import { FILTER_LENGTH_MAX } from '$lib/search/vql';
-  import { Icon, Text } from '$lib/ui';
+  import LongText from '#lib/search/LongText.svelte';
+  import { FILTER_LENGTH_MAX } from '#lib/search/vql.ts';
+  import { Icon, Text } from '#lib/ui/index.ts';
   import { attributeName, searchNear, valueQuery } from './filter';
   import { attributeText } from './tree';
 
@@ -18,14 +18,14 @@
 {#if entries.length > 0}
   <dl class="mono" data-dense>
     {#each entries as [name, value] (name)}
-      {@const shown = attributeText(value)}
+      {const shown = $derived(attributeText(value))}
       <div>
         <dt><Text text={name} /></dt>
         <dd>
           <LongText value={shown} lines={6} />
           {#if search && typeof value !== 'object' && shown.length <= FILTER_LENGTH_MAX}
-            {@const q = valueQuery(attributeName(search.scope, name), value)}
-            {@const label = `Find traces with this ${name}`}
+            {const q = $derived(valueQuery(attributeName(search.scope, name), value))}
+            {const label = $derived(`Find traces with this ${name}`)}
             <a class="icon-button" href={searchNear(search.time, { q })} title={label} aria-label={label}>
               <Icon name="search" />
             </a>

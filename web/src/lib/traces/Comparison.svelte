@@ -1,16 +1,15 @@
 <!-- What sets the traces of the selected region apart from the other matches. Each value narrows the search. -->
 <script lang="ts">
-  import type { ComparedTraces, TraceSearchResponse } from '$lib/api/types';
-  import { formatNumber, plural } from '$lib/format';
-  import { setParams } from '$lib/nav';
-  import { truncate } from '$lib/search/row';
-  import { absoluteRange } from '$lib/search/url';
-  import { describeRange } from '$lib/time-range';
-  import { Card, Icon, Status, Text } from '$lib/ui';
-  import type { Region } from '$lib/ui/HeatMap.svelte';
+  import type { ComparedTraces, TraceSearchResponse } from '#lib/api/types.ts';
+  import { formatNumber, plural } from '#lib/format.ts';
+  import { setParams } from '#lib/nav.ts';
+  import { truncate } from '#lib/search/row.ts';
+  import { absoluteRange } from '#lib/search/url.ts';
+  import { describeRange } from '#lib/time-range.ts';
+  import { Card, Icon, Status, Text } from '#lib/ui/index.ts';
+  import type { Region } from '#lib/ui/HeatMap.svelte';
   import { narrowed, SERVICE } from './filter';
   import { formatNanos, formatShare } from './format';
-  import { groupBy } from './group';
 
   interface Props {
     region: Region;
@@ -68,7 +67,7 @@
     <p>No attribute differs clearly. A small selection may hide a difference, so try a larger region.</p>
   {:else}
     <ol aria-label="Differences" data-dense>
-      {#each groupBy(comparison.differences, ({ attribute }) => attribute) as [attribute, differences] (attribute)}
+      {#each Map.groupBy(comparison.differences, ({ attribute }) => attribute) as [attribute, differences] (attribute)}
         <li>
           <h3><Text text={TITLES.get(attribute) ?? truncate(attribute, 100)} /></h3>
           {#each differences as difference (difference.condition)}
@@ -80,7 +79,7 @@
             >
               <span class="value"><Text text={truncate(difference.value, 160)} /></span>
               {#each SIDES as side (side)}
-                {@const { examined } = comparison[side]}
+                {const { examined } = $derived(comparison[side])}
                 <span class="track">
                   <span class={side} style:width="{(100 * difference[side]) / examined}%"></span>
                 </span>

@@ -1,9 +1,9 @@
 <!-- How long all matching traces of the time range took: percentiles, and a heat map in which to select a region. -->
 <script lang="ts">
-  import { plural } from '$lib/format';
-  import { setParams } from '$lib/nav';
-  import CreateAlert from '$lib/rules/CreateAlert.svelte';
-  import HeatMap, { type Region } from '$lib/ui/HeatMap.svelte';
+  import { plural } from '#lib/format.ts';
+  import { setParams } from '#lib/nav.ts';
+  import CreateAlert from '#lib/rules/CreateAlert.svelte';
+  import HeatMap, { type Region } from '#lib/ui/HeatMap.svelte';
   import type { TraceDurations } from './api';
   import { formatNanos } from './format';
   import { writeRegion } from './region';
@@ -29,7 +29,7 @@
     <CreateAlert language="traceql" {query} title="Latency (p95)" unit="seconds" />
   </div>
   {#if durations.heat_map}
-    {@const { start_ms, step_ms, min_ns, traces, errors } = durations.heat_map}
+    {const { start_ms, step_ms, min_ns, traces, errors } = $derived(durations.heat_map)}
     <HeatMap
       label="Traces by start and duration"
       times={Array.from({ length: traces.length + 1 }, (_, column) => start_ms + column * step_ms)}

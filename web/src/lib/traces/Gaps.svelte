@@ -1,8 +1,8 @@
 <!-- What an answer about spans lacks: nodes that this one has not heard from, and the node's other warnings. -->
 <script lang="ts">
-  import { formatZoned } from '$lib/format';
-  import Warnings from '$lib/metrics/Warnings.svelte';
-  import { missingSince, type MissingSite } from '$lib/search/query';
+  import { formatZoned } from '#lib/format.ts';
+  import Warnings from '#lib/metrics/Warnings.svelte';
+  import { missingSince, type MissingSite } from '#lib/search/query.ts';
 
   let { answer }: { answer: { missing: MissingSite[]; warnings: string[] } } = $props();
 

@@ -1,12 +1,12 @@
 <!-- Log lines of a trace. The time of each is a link to the event in Search. -->
 <script lang="ts">
-  import OriginLinks from '$lib/entities/OriginLinks.svelte';
-  import { formatNumber, formatTime } from '$lib/format';
-  import { href, type Params } from '$lib/nav';
-  import { colouredMessageOf, levelOf, pairsOf } from '$lib/search/common';
-  import LongText from '$lib/search/LongText.svelte';
-  import { eventId, text } from '$lib/search/row';
-  import { Severity } from '$lib/ui';
+  import OriginLinks from '#lib/entities/OriginLinks.svelte';
+  import { formatNumber, formatTime } from '#lib/format.ts';
+  import { href, type Params } from '#lib/nav.ts';
+  import { colouredMessageOf, levelOf, pairsOf } from '#lib/search/common.ts';
+  import LongText from '#lib/search/LongText.svelte';
+  import { eventId, text } from '#lib/search/row.ts';
+  import { Severity } from '#lib/ui/index.ts';
   import type { LogLine } from './logs';
   import TraceLink from './TraceLink.svelte';
 

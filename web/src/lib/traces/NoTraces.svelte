@@ -1,12 +1,12 @@
 <!-- For a time range without spans: leads to the newest ones, or says how spans get here. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { absoluteUrl } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import { href, routePath } from '$lib/nav';
-  import { absoluteRange } from '$lib/search/url';
-  import { session } from '$lib/session.svelte';
-  import { CodeBlock, Empty, Loaded, Time } from '$lib/ui';
+  import { absoluteUrl } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { href, routePath } from '#lib/nav.ts';
+  import { absoluteRange } from '#lib/search/url.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { CodeBlock, Empty, Loaded, Time } from '#lib/ui/index.ts';
   import { searchTraces } from './api';
 
   const MINUTE = 60_000;

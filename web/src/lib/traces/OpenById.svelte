@@ -1,6 +1,6 @@
 <!-- Opens the trace whose ID is entered. -->
 <script lang="ts">
-  import { navigate } from '$lib/nav';
+  import { navigate } from '#lib/nav.ts';
   import { parseTraceId } from './id';
 
   let text = $state('');

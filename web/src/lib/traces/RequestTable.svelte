@@ -1,11 +1,11 @@
 <!-- Rate, errors and duration of services, operations or calls. The counts are links to their traces. -->
 <script lang="ts">
-  import { servicePath } from '$lib/entities/paths';
-  import { formatNumber } from '$lib/format';
-  import { href } from '$lib/nav';
-  import { truncate } from '$lib/search/row';
-  import type { TimeRange } from '$lib/time-range';
-  import { Table, Text } from '$lib/ui';
+  import { servicePath } from '#lib/entities/paths.ts';
+  import { formatNumber } from '#lib/format.ts';
+  import { href } from '#lib/nav.ts';
+  import { truncate } from '#lib/search/row.ts';
+  import type { TimeRange } from '#lib/time-range.ts';
+  import { Table, Text } from '#lib/ui/index.ts';
   import { formatNanos, formatShare } from './format';
   import type { RequestRow } from './request-rows';
 

@@ -1,13 +1,13 @@
 <!-- What to search for: a form or TraceQL. Both write to the URL, where `q` holds TraceQL. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { coarseJson, type Context } from '$lib/dashboards/variables';
-  import { capitalize } from '$lib/format';
-  import { keepOnSignIn, navigate, setParams, type Params } from '$lib/nav';
-  import SuggestingField from '$lib/schedules/SuggestingField.svelte';
-  import QueryEditor from '$lib/search/QueryEditor.svelte';
-  import { shortcuts } from '$lib/shortcuts.svelte';
-  import { Card, Field, Tabs } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { coarseJson, type Context } from '#lib/dashboards/variables.ts';
+  import { capitalize } from '#lib/format.ts';
+  import { keepOnSignIn, navigate, setParams, type Params } from '#lib/nav.ts';
+  import SuggestingField from '#lib/schedules/SuggestingField.svelte';
+  import QueryEditor from '#lib/search/QueryEditor.svelte';
+  import { shortcuts } from '#lib/shortcuts.svelte.ts';
+  import { Card, Field, Tabs } from '#lib/ui/index.ts';
   import { fetchAttributeValues } from './api';
   import { durationError, NO_FILTER, SERVICE, STATUSES, toTraceql, type TraceFilter } from './filter';
   import { pastedTraceId } from './id';
@@ -116,7 +116,7 @@
         />
       </div>
     {/if}
-    <button class="button primary" class:below-labels={!query} type="submit">Search</button>
+    <button class={['button primary', { 'below-labels': !query }]} type="submit">Search</button>
   </form>
 </Card>
 

@@ -1,10 +1,9 @@
 <!-- The service map. Pointing at a service, or choosing it, brings out its calls. The tables have the same in words. -->
 <script lang="ts">
-  import { plural } from '$lib/format';
-  import { Text } from '$lib/ui';
+  import { plural } from '#lib/format.ts';
+  import { Text } from '#lib/ui/index.ts';
   import type { Edge, Requests, ServiceMap } from './api';
   import { formatNanos, formatShare } from './format';
-  import { groupBy } from './group';
   import { BOX_HEIGHT, layOutMap } from './map-layout';
 
   interface Props {
@@ -30,7 +29,7 @@
     ]);
 
   const services = $derived(new Map(map.services.map((service) => [service.service, service])));
-  const incoming = $derived(groupBy(map.edges, ({ server }) => server));
+  const incoming = $derived(Map.groupBy(map.edges, ({ server }) => server));
   const received = (name: string, field: 'calls' | 'errors') =>
     (incoming.get(name) ?? []).reduce((sum, edge) => sum + edge[field], 0);
   /** A database sends no spans, so its numbers are those of the calls to it. */
@@ -86,8 +85,7 @@
           </marker>
           {#each layout.arrows.filter(({ call }) => toneOf(call) === tone) as { call, path, isBackward } (call)}
             <path
-              class="arrow"
-              class:backward={isBackward}
+              class={['arrow', { backward: isBackward }]}
               d={path}
               stroke-width={1 + 2 * Math.sqrt(call.calls / busiest)}
               marker-end="url(#{id}-{tone})"
@@ -99,14 +97,12 @@
       {/each}
     </svg>
     {#each layout.boxes as { name, x, y, width } (name)}
-      {@const service = services.get(name)}
-      {@const calls = totalOf(name, 'calls')}
-      {@const errors = totalOf(name, 'errors')}
+      {const service = $derived(services.get(name))}
+      {const calls = $derived(totalOf(name, 'calls'))}
+      {const errors = $derived(totalOf(name, 'errors'))}
       <button
         type="button"
-        class:failed={errors > 0}
-        class:external={!service}
-        class:distant={focus && !near.has(name)}
+        class={{ failed: errors > 0, external: !service, distant: focus && !near.has(name) }}
         title={service ? `${name}: ${describe(service)}` : `${name} sends no spans`}
         aria-pressed={name === chosen}
         style:left="{x}px"

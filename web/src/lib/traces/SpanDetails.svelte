@@ -1,11 +1,11 @@
 <!-- Everything about one span: timing, status, log lines, events, attributes and links. -->
 <script lang="ts">
-  import { hostPath, servicePath } from '$lib/entities/paths';
-  import { href, type Params } from '$lib/nav';
-  import LongText from '$lib/search/LongText.svelte';
-  import { truncate } from '$lib/search/row';
-  import { copyLink, hourAround } from '$lib/search/url';
-  import { Icon, Status, Text } from '$lib/ui';
+  import { hostPath, servicePath } from '#lib/entities/paths.ts';
+  import { href, type Params } from '#lib/nav.ts';
+  import LongText from '#lib/search/LongText.svelte';
+  import { truncate } from '#lib/search/row.ts';
+  import { copyLink, hourAround } from '#lib/search/url.ts';
+  import { Icon, Status, Text } from '#lib/ui/index.ts';
   import Attributes from './Attributes.svelte';
   import { searchNear } from './filter';
   import { formatNanos } from './format';

@@ -1,8 +1,8 @@
 <!-- One row of the waterfall: a span or a group of equal ones, and its bar with marks for events and log lines. -->
 <script lang="ts">
-  import { formatNumber, plural } from '$lib/format';
-  import { truncate } from '$lib/search/row';
-  import { Icon, Text } from '$lib/ui';
+  import { formatNumber, plural } from '#lib/format.ts';
+  import { truncate } from '#lib/search/row.ts';
+  import { Icon, Text } from '#lib/ui/index.ts';
   import { percentOf } from './axis';
   import { formatNanos } from './format';
   import type { LogLine } from './logs';
@@ -74,8 +74,7 @@
 <!-- svelte-ignore a11y_click_events_have_key_events, a11y_interactive_supports_focus (the tree has the focus and the keys) -->
 <div
   {id}
-  class="span"
-  class:active={node === view.active}
+  class={['span', { active: node === view.active }]}
   role="treeitem"
   aria-label={label}
   aria-level={span.depth + 1}
@@ -99,7 +98,7 @@
     {#if span.depth > indent.levels}<span class="muted level">{span.depth + 1}</span>{/if}
     <span class="swatch"></span>
     {#if isFailed}<span class="error"><Icon name="error" /></span>{/if}
-    <span class="text" class:match={isMatch}>
+    <span class={['text', { match: isMatch }]}>
       {#if span.service !== serviceAbove || span.service !== node.parent?.span.service}<strong>
           <Text text={truncate(span.service, 80)} />
         </strong>{/if}
@@ -109,10 +108,14 @@
     {#if isSkewed}<span class="badge doubt">clock skew</span>{/if}
     {#if span.parent_missing}<span class="badge doubt">parent missing</span>{/if}
     {#if isCollapsed}
-      <span class="badge" class:error={hidesError}>+{formatNumber(node.descendants)}{hidesError ? ', error' : ''}</span>
+      <span class={['badge', { error: hidesError }]}>
+        +{formatNumber(node.descendants)}{hidesError ? ', error' : ''}
+      </span>
     {/if}
     {#if lines.length > 0}
-      <span class="lines" class:error={lines.some(({ isError }) => isError)}><Icon name="lines" />{lines.length}</span>
+      <span class={['lines', { error: lines.some(({ isError }) => isError) }]}>
+        <Icon name="lines" />{lines.length}
+      </span>
     {/if}
   </div>
   <div class="num muted">{duration}</div>
@@ -123,11 +126,11 @@
           <path d={segments.join('')} />
         </svg>
       {:else}
-        <span class="bar" class:failed={isFailed} style:left="{left}%" style:width="{right - left}%"></span>
+        <span class={['bar', { failed: isFailed }]} style:left="{left}%" style:width="{right - left}%"></span>
       {/if}
       {#each marks as place (place)}<span class="mark" style:left="{place}%"></span>{/each}
     {:else}
-      <span class="outside" class:later={left > 100}><Icon name={left > 100 ? 'right' : 'left'} /></span>
+      <span class={['outside', { later: left > 100 }]}><Icon name={left > 100 ? 'right' : 'left'} /></span>
     {/if}
   </div>
 </div>

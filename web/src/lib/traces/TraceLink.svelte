@@ -1,8 +1,8 @@
 <!-- A link to the trace that an event names: a word at the end of its line, or the children, which are else shown plain. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
-  import type { Row } from '$lib/search/row';
-  import { session } from '$lib/session.svelte';
+  import type { Row } from '#lib/search/row.ts';
+  import { session } from '#lib/session.svelte.ts';
   import { shortId, traceHref, traceOf } from './id';
 
   let { row, tabbable = true, children }: { row: Row; tabbable?: boolean; children?: Snippet } = $props();
@@ -11,10 +11,10 @@
 </script>
 
 {#if trace}
-  {@const title = `Open trace ${shortId(trace.traceId)}`}
+  {const title = $derived(`Open trace ${shortId(trace.traceId)}`)}
   <a
     href={traceHref(trace)}
-    class:word={!children}
+    class={{ word: !children }}
     {title}
     aria-label={children ? undefined : title}
     tabindex={tabbable ? undefined : -1}

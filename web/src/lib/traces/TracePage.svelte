@@ -1,10 +1,10 @@
 <!-- Loads all pages of a trace, or says why there is none. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatNumber, sentence } from '$lib/format';
-  import { href, setParams } from '$lib/nav';
-  import { Card, Empty, ErrorMessage, Page } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatNumber, sentence } from '#lib/format.ts';
+  import { href, setParams } from '#lib/nav.ts';
+  import { Card, Empty, ErrorMessage, Page } from '#lib/ui/index.ts';
   import { fetchTrace, logSearch } from './api';
   import { shortId } from './id';
   import TraceView from './TraceView.svelte';

@@ -1,9 +1,9 @@
 <!-- The traces that a search found, each a link to its waterfall. -->
 <script lang="ts">
-  import { formatNumber, plural } from '$lib/format';
-  import { truncate } from '$lib/search/row';
-  import { zoneName } from '$lib/time-zone';
-  import { Status, Table, Text, Time } from '$lib/ui';
+  import { formatNumber, plural } from '#lib/format.ts';
+  import { truncate } from '#lib/search/row.ts';
+  import { zoneName } from '#lib/time-zone.ts';
+  import { Status, Table, Text, Time } from '#lib/ui/index.ts';
   import { titleOf, type FoundTrace } from './api';
   import { formatNanos } from './format';
   import { shortId } from './id';
@@ -27,7 +27,7 @@
 <div data-dense>
   <Table label="Traces" {columns} rows={traces.slice(0, limit)} key={({ trace_id }) => trace_id}>
     {#snippet row(trace)}
-      {@const services = trace.services.toSorted((a, b) => b.errors - a.errors || b.spans - a.spans)}
+      {const services = $derived(trace.services.toSorted((a, b) => b.errors - a.errors || b.spans - a.spans))}
       <td>
         <div class="row">
           <span class="mono muted">{shortId(trace.trace_id)}</span>
@@ -39,7 +39,7 @@
       <td>
         <div class="row services" title={services.map(({ name }) => name).join(', ')}>
           {#each services.slice(0, SERVICES_MAX) as { name, errors } (name)}
-            <span class="badge" class:failed={errors > 0}><Text text={truncate(name, 40)} /></span>
+            <span class={['badge', { failed: errors > 0 }]}><Text text={truncate(name, 40)} /></span>
           {/each}
           {#if services.length > SERVICES_MAX}<span class="note">+{services.length - SERVICES_MAX}</span>{/if}
         </div>

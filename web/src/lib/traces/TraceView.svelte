@@ -2,13 +2,13 @@
 <script lang="ts">
   import type { Snippet } from 'svelte';
   import { page } from '$app/state';
-  import { saveFile } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatNumber, formatTime, formatZoned, plural, sentence } from '$lib/format';
-  import { href, setParams } from '$lib/nav';
-  import Completeness from '$lib/search/Completeness.svelte';
-  import { session } from '$lib/session.svelte';
-  import { CopyButton, Empty, Icon, Loaded, Notice, Page, Status, Tabs, Text } from '$lib/ui';
+  import { saveFile } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatNumber, formatTime, formatZoned, plural, sentence } from '#lib/format.ts';
+  import { href, setParams } from '#lib/nav.ts';
+  import Completeness from '#lib/search/Completeness.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { CopyButton, Empty, Icon, Loaded, Notice, Page, Status, Tabs, Text } from '#lib/ui/index.ts';
   import { fetchLogLines, LOG_LINES_MAX, logSearch, titleOfTrace, type Trace } from './api';
   import { formatNanos } from './format';
   import Gaps from './Gaps.svelte';

@@ -4,10 +4,9 @@
 -->
 <script lang="ts">
   import { tick, untrack } from 'svelte';
-  import type { Params } from '$lib/nav';
-  import { shortcuts } from '$lib/shortcuts.svelte';
+  import type { Params } from '#lib/nav.ts';
+  import { shortcuts } from '#lib/shortcuts.svelte.ts';
   import { offsetTicks, percentOf, stretch } from './axis';
-  import { groupBy } from './group';
   import type { LogLine } from './logs';
   import { spansOf } from './repeats';
   import SpanDetails from './SpanDetails.svelte';
@@ -38,7 +37,7 @@
   let drag = $state<{ start: number; end: number }>();
 
   const { rows, open, active, zoom } = $derived(view);
-  const linesBySpan = $derived(groupBy(lines, ({ spanId }) => spanId));
+  const linesBySpan = $derived(Map.groupBy(lines, ({ spanId }) => spanId));
   const openLines = $derived((open && linesBySpan.get(open.span.span_id)) ?? []);
   const openLineCount = $derived(openLines.length);
   const matches = $derived(new Set(view.matches));
@@ -171,7 +170,7 @@
     <span class="caption num">Duration</span>
     <div class="ruler" title="Drag to zoom in" data-track bind:this={ruler} bind:clientWidth={rulerWidth}>
       {#each offsetTicks(zoom, rulerWidth / TICK_WIDTH) as { value, label }, index (index)}
-        {@const left = percentOf(value, zoom)}
+        {const left = $derived(percentOf(value, zoom))}
         <span class="tick" style:left="{left}%">{(1 - left / 100) * rulerWidth > 7 * label.length ? label : ''}</span>
       {/each}
       {#if selection}

@@ -1,8 +1,8 @@
 <!-- The controls above a waterfall, and their keys: find, errors, collapse and zoom. -->
 <script lang="ts">
-  import { formatNumber } from '$lib/format';
-  import { shortcuts, type Shortcut } from '$lib/shortcuts.svelte';
-  import { Icon, type IconName } from '$lib/ui';
+  import { formatNumber } from '#lib/format.ts';
+  import { shortcuts, type Shortcut } from '#lib/shortcuts.svelte.ts';
+  import { Icon, type IconName } from '#lib/ui/index.ts';
   import { stretch } from './axis';
   import { hasFailed, nextMatch } from './tree';
   import type { WaterfallState } from './state.svelte';

@@ -1,11 +1,11 @@
 // The trace API: search, one trace with its log lines, and the service map.
-import { api, request, type Params } from '$lib/api';
-import type * as Api from '$lib/api/types';
-import type { Period } from '$lib/metrics/api';
-import { runQuery, type Answer } from '$lib/search/query';
-import { parseExact, truncate } from '$lib/search/row';
-import { absoluteRange } from '$lib/search/url';
-import { quote } from '$lib/search/vql';
+import { api, request, type Params } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
+import type { Period } from '#lib/metrics/api.ts';
+import { runQuery, type Answer } from '#lib/search/query.ts';
+import { parseExact, truncate } from '#lib/search/row.ts';
+import { absoluteRange } from '#lib/search/url.ts';
+import { quote } from '#lib/search/vql.ts';
 import { NANOS_PER_MS } from './format';
 import { spellingsOf } from './id';
 

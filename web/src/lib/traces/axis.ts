@@ -1,6 +1,6 @@
 // The zoomable time axis of the waterfall, in nanoseconds.
-import { roundValues, type Tick } from '$lib/dashboards/scale';
-import { formatIn, multipleFor } from '$lib/dashboards/units';
+import { roundValues, type Tick } from '#lib/dashboards/scale.ts';
+import { formatIn, multipleFor } from '#lib/dashboards/units.ts';
 
 /** A part of a trace, in nanoseconds since its start. */
 export interface Interval {

@@ -1,6 +1,7 @@
 // The search form as URL parameters, and the TraceQL that it stands for.
-import { href, type Params } from '$lib/nav';
-import { hourAround } from '$lib/search/url';
+import type { ReadonlyURLSearchParams } from '$app/state';
+import { href, type Params } from '#lib/nav.ts';
+import { hourAround } from '#lib/search/url.ts';
 
 /** The keys are also the names of the URL parameters. */
 export interface TraceFilter {
@@ -15,7 +16,7 @@ export const NO_FILTER: TraceFilter = { service: '', operation: '', status: '', 
 export const SERVICE = 'resource.service.name';
 export const STATUSES = ['error', 'ok', 'unset'];
 
-export function readFilter(params: URLSearchParams): TraceFilter {
+export function readFilter(params: ReadonlyURLSearchParams): TraceFilter {
   const get = (name: string) => params.get(name) ?? '';
   const status = STATUSES.find((each) => each === get('status')) ?? '';
   return { service: get('service'), operation: get('operation'), status, min: get('min'), max: get('max') };

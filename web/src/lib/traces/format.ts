@@ -1,5 +1,5 @@
 // How the trace pages write durations and rates, and colour services.
-import { formatValue } from '$lib/dashboards/units';
+import { formatValue } from '#lib/dashboards/units.ts';
 
 export const NANOS_PER_MS = 1e6;
 

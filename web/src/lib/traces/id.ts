@@ -1,7 +1,7 @@
 // Trace and span IDs as people, log events and exemplars write them, and the links that they make.
-import { href } from '$lib/nav';
-import { cellOf } from '$lib/search/common';
-import { get, text, type Row } from '$lib/search/row';
+import { href } from '#lib/nav.ts';
+import { cellOf } from '#lib/search/common.ts';
+import { get, text, type Row } from '#lib/search/row.ts';
 
 export interface TraceReference {
   traceId: string;

@@ -1,10 +1,10 @@
 // TraceQL for the query editor: highlighting, and suggestions of attributes and their values.
-import { ApiError } from '$lib/api';
-import type { Period } from '$lib/metrics/api';
-import { endOf, isClosedString } from '$lib/metrics/lexer';
-import type { Suggestion } from '$lib/search/completion';
-import type { Language, Place } from '$lib/search/language';
-import { tokenizeWith, type Rule } from '$lib/search/lexer';
+import { ApiError } from '#lib/api/index.ts';
+import type { Period } from '#lib/metrics/api.ts';
+import { endOf, isClosedString } from '#lib/metrics/lexer.ts';
+import type { Suggestion } from '#lib/search/completion.ts';
+import type { Language, Place } from '#lib/search/language.ts';
+import { tokenizeWith, type Rule } from '#lib/search/lexer.ts';
 import { fetchAttributes, fetchAttributeValues, searchTraces } from './api';
 import { STATUSES } from './filter';
 import { pastedTraceId } from './id';

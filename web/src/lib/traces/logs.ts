@@ -1,7 +1,7 @@
 // The log lines of a trace, placed on its time axis and assigned to its spans.
-import { levelOf } from '$lib/search/common';
-import { text, type Row } from '$lib/search/row';
-import { severityTone } from '$lib/ui/severity';
+import { levelOf } from '#lib/search/common.ts';
+import { text, type Row } from '#lib/search/row.ts';
+import { severityTone } from '#lib/ui/severity.ts';
 import { nanosBetween } from './format';
 import { spanIdOf } from './id';
 

@@ -1,6 +1,5 @@
 // Lays out the service map in columns, callers to the left of what they call (Sugiyama's method).
 // Neither the number of calls nor the order of the input affects the result, so a refresh moves nothing.
-import { groupBy } from './group';
 
 export interface Call {
   client: string;
@@ -55,8 +54,8 @@ function reachable(start: string, next: (name: string) => string[]): Set<string>
 
 /** The callers of each service. Of a cycle, the call that is farthest from where requests enter is left out. */
 function callersWithoutCycles(names: string[], calls: Call[], entrance?: string): Map<string, string[]> {
-  const outgoing = groupBy(calls, ({ client }) => client);
-  const incoming = groupBy(calls, ({ server }) => server);
+  const outgoing = Map.groupBy(calls, ({ client }) => client);
+  const incoming = Map.groupBy(calls, ({ server }) => server);
   const calleesOf = (name: string) => outgoing.get(name)?.map(({ server }) => server) ?? [];
   const inwardness = (name: string) => (incoming.get(name)?.length ?? 0) / (calleesOf(name).length + 1);
   const entrances = names.toSorted(

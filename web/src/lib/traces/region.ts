@@ -1,5 +1,5 @@
 // The selected region of the heat map, as the address and the API write it: `FROM-TO-MIN-MAX`.
-import type { Region } from '$lib/ui/HeatMap.svelte';
+import type { Region } from '#lib/ui/HeatMap.svelte';
 
 export const writeRegion = ({ from, to, min, max }: Region) => [from, to, min, max].join('-');
 

@@ -1,5 +1,4 @@
 // Folds the equal children of a span, such as the queries of a loop, into one row of the waterfall.
-import { groupBy } from './group';
 import { clockSkew } from './skew';
 import { hasFailed, type SpanNode } from './tree';
 
@@ -52,7 +51,7 @@ export function findRepeats(nodes: SpanNode[]): Repeat[] {
   const identity = ({ span }: SpanNode) => JSON.stringify([span.service, span.name, span.kind]);
   return nodes
     .filter(({ children }) => children.length >= ORDINARY_MIN)
-    .flatMap(({ children }) => [...groupBy(children, identity).values()])
+    .flatMap(({ children }) => [...Map.groupBy(children, identity).values()])
     .map((members) => toRepeat(members, remarkable))
     .filter(({ ordinary }) => ordinary.length >= ORDINARY_MIN);
 }

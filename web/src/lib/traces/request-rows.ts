@@ -1,5 +1,5 @@
 // The rows of the tables below the service map, each with the searches for its traces.
-import type { Params } from '$lib/nav';
+import type { Params } from '#lib/nav.ts';
 import type { Requests, ServiceMap } from './api';
 import { SERVICE, toTraceql } from './filter';
 

@@ -1,5 +1,5 @@
 // Finds spans whose times are impossible unless the clocks of two machines differ.
-import { storedNames } from '$lib/search/common';
+import { storedNames } from '#lib/search/common.ts';
 import type { Span } from './api';
 import { formatNanos, NANOS_PER_MS } from './format';
 import type { SpanNode } from './tree';

@@ -1,10 +1,9 @@
 // The state of a waterfall. The open span and the zoom are in the URL.
 import { page } from '$app/state';
-import { setParams } from '$lib/nav';
+import { setParams } from '#lib/nav.ts';
 import type { Trace } from './api';
 import { confine, readZoom, stretch, type Interval } from './axis';
 import { serviceColor } from './format';
-import { groupBy } from './group';
 import { findRepeats, isRepeat, withRepeats } from './repeats';
 import { clockSkew } from './skew';
 import {
@@ -35,7 +34,7 @@ export class WaterfallState {
 
   readonly nodes = $derived(buildTree(this.trace.spans));
   /** In the order of their first span. */
-  readonly services = $derived([...groupBy(this.nodes, ({ span }) => span.service).keys()]);
+  readonly services = $derived([...Map.groupBy(this.nodes, ({ span }) => span.service).keys()]);
   readonly deepest = $derived(this.nodes.reduce((depth, { span }) => Math.max(depth, span.depth), 0));
   readonly rootCount = $derived(this.nodes.filter(({ parent }) => !parent).length);
   readonly skewed = $derived(this.nodes.filter((node) => clockSkew(node) !== 0));

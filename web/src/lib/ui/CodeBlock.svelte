@@ -8,7 +8,7 @@
 
 <div>
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (scrolling by keyboard needs the focus) -->
-  <pre class:scrolls tabindex={scrolls ? 0 : undefined}><code><Text text={code} /></code></pre>
+  <pre class={{ scrolls }} tabindex={scrolls ? 0 : undefined}><code><Text text={code} /></code></pre>
   <CopyButton text={code} label="Copy {label}" iconOnly />
 </div>
 

@@ -17,12 +17,11 @@
 </script>
 
 <button
-  class="button"
-  class:ghost={iconOnly}
+  class={['button', { ghost: iconOnly }]}
   type="button"
   title={iconOnly ? label : undefined}
   onclick={copy}
   onblur={() => (copied = undefined)}
 >
-  <Icon name={copied === text ? 'check' : 'copy'} /><span class:sr-only={iconOnly}>{label}</span>
+  <Icon name={copied === text ? 'check' : 'copy'} /><span class={{ 'sr-only': iconOnly }}>{label}</span>
 </button>

@@ -1,9 +1,9 @@
 <!-- A month's calendar. One click chooses a day, and a second click the days up to another one. -->
 <script lang="ts">
   import { tick, untrack } from 'svelte';
-  import { formatTime } from '$lib/format';
-  import { weekdayOf, WEEKDAYS } from '$lib/time-input';
-  import { addDays } from '$lib/time-zone';
+  import { formatTime } from '#lib/format.ts';
+  import { weekdayOf, WEEKDAYS } from '#lib/time-input.ts';
+  import { addDays } from '#lib/time-zone.ts';
   import Icon from './Icon.svelte';
 
   interface Props {
@@ -67,7 +67,7 @@
         aria-label="{WEEKDAYS[weekdayOf(day)]}, {index + 1} {title}"
         aria-pressed={first <= day && day <= last}
         aria-current={day === today ? 'date' : undefined}
-        class:end={day === first || day === last}
+        class={{ end: day === first || day === last }}
         style:grid-column={weekdayOf(day) + 1}
         onclick={() => choose(day)}
         {onkeydown}

@@ -57,7 +57,7 @@
 </script>
 
 {#if open}
-  <dialog class:wide aria-labelledby={id} onclose={dismiss} {@attach show}>
+  <dialog class={{ wide }} aria-labelledby={id} onclose={dismiss} {@attach show}>
     <header>
       <h2 {id}><Text text={title} /></h2>
       <button class="button ghost" type="button" aria-label="Close" onclick={dismiss}><Icon name="close" /></button>
@@ -72,7 +72,7 @@
           {@render footer?.()}
           {#if onsubmit}
             <button class="button" type="button" onclick={dismiss}>Cancel</button>
-            <button class="button primary" class:danger type="submit" aria-disabled={busy}>{submitLabel}</button>
+            <button class={['button primary', { danger }]} type="submit" aria-disabled={busy}>{submitLabel}</button>
           {/if}
         </div>
       {/if}

@@ -1,7 +1,7 @@
 <!-- What failed and what to do about it. Renders nothing without an error. -->
 <script lang="ts">
-  import { toApiError } from '$lib/api';
-  import { sentence } from '$lib/format';
+  import { toApiError } from '#lib/api/index.ts';
+  import { sentence } from '#lib/format.ts';
   import Notice from './Notice.svelte';
 
   let { error, retry }: { error: unknown; retry?: () => unknown } = $props();

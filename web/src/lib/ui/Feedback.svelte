@@ -37,7 +37,7 @@
 </div>
 
 {#if feedback.question}
-  {@const { title, message, action, danger, answer } = feedback.question}
+  {const { title, message, action, danger, answer } = $derived(feedback.question)}
   <Dialog open {title} {danger} submitLabel={action} onsubmit={() => answer(true)} onclose={() => answer(false)}>
     <p><Text text={message} /></p>
   </Dialog>

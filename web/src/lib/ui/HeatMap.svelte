@@ -13,8 +13,8 @@
 </script>
 
 <script lang="ts">
-  import { timeTicks } from '$lib/dashboards/scale';
-  import { formatCompact, formatNumber, formatZoned } from '$lib/format';
+  import { timeTicks } from '#lib/dashboards/scale.ts';
+  import { formatCompact, formatNumber, formatZoned } from '#lib/format.ts';
 
   interface Props {
     label: string;
@@ -206,8 +206,7 @@
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions (no widget role has two axes) -->
 <div
-  class="plot"
-  class:selectable={onselect}
+  class={['plot', { selectable: onselect }]}
   role="application"
   tabindex="0"
   aria-roledescription="heat map"
@@ -236,13 +235,13 @@
       {/if}
     {/each}
     {#each OPACITIES as opacity (opacity)}
-      {@const cells = filled.filter(({ count }) => opacityOf(count) === opacity)}
+      {const cells = $derived(filled.filter(({ count }) => opacityOf(count) === opacity))}
       <path class="cells" {opacity} d={cells.map(cellPath).join('')} />
     {/each}
     <path class="halos" d={failed.map(dotPath).join('')} />
     <path class="dots" d={failed.map(dotPath).join('')} />
     {#if selection && !anchor}<rect class="selection" {...boxOf(selection)} />{/if}
-    {#if draft}<rect class:selection={anchor} {...boxOf(draft)} />{/if}
+    {#if draft}<rect class={{ selection: anchor }} {...boxOf(draft)} />{/if}
   </svg>
   <div aria-live={usesKeys ? 'polite' : 'off'}>
     {#if draft}

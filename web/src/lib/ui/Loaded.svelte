@@ -1,6 +1,6 @@
 <!-- Renders a resource's data, or its loading or error state. Old data stays visible below an error. -->
 <script lang="ts" generics="T">
-  import type { Resource } from '$lib/api/resource.svelte';
+  import type { Resource } from '#lib/api/resource.svelte.ts';
   import type { Snippet } from 'svelte';
   import ErrorMessage from './ErrorMessage.svelte';
 

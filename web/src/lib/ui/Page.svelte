@@ -19,7 +19,7 @@
 
 <svelte:head><title>{kind ? `${title} · ${kind}` : title} · Vigil</title></svelte:head>
 
-<div class={full ? 'full' : 'page'} class:narrow>
+<div class={[full ? 'full' : 'page', { narrow }]}>
   {#if full}
     <h1 class="sr-only"><Text text={title} /></h1>
   {:else}

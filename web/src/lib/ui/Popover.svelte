@@ -74,8 +74,7 @@
 
 <button
   bind:this={button}
-  class="button"
-  class:ghost={bare}
+  class={['button', { ghost: bare }]}
   type="button"
   aria-expanded={Boolean(open)}
   aria-controls={id}
@@ -84,7 +83,7 @@
   {#if icon}<Icon name={icon} />{/if}
   {#if trigger}{@render trigger()}{:else}{label}<Icon name="down" />{/if}
 </button>
-<div bind:this={panel} {id} class:wide popover="manual" role="group" aria-label={open ? label : undefined}>
+<div bind:this={panel} {id} class={{ wide }} popover="manual" role="group" aria-label={open ? label : undefined}>
   {#if open}{@render children()}{/if}
 </div>
 

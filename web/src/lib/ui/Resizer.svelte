@@ -35,7 +35,6 @@
 </script>
 
 <div class="ruler" bind:offsetWidth={width}></div>
-<!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions (a separator with a value is a control) -->
 <div
   class="resizer {edge}"
   role="separator"

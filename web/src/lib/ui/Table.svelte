@@ -30,13 +30,13 @@
 </script>
 
 <div class="frame">
-  <table class="table" class:few={headers.length < 3}>
+  <table class={['table', { few: headers.length < 3 }]}>
     <caption class="sr-only">{label}</caption>
     <thead>
       <tr>
         {#each headers as header, index (index)}
-          <th scope="col" class:num={header.numeric}>
-            <span class:sr-only={header.hidden}><Text text={header.label} /></span>
+          <th scope="col" class={{ num: header.numeric }}>
+            <span class={{ 'sr-only': header.hidden }}><Text text={header.label} /></span>
           </th>
         {/each}
       </tr>

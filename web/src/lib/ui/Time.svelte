@@ -1,6 +1,6 @@
 <!-- A time in the interface's zone, or relative to now. -->
 <script lang="ts">
-  import { formatAgo, formatTime, formatZoned, type Instant, type TimeFormat } from '$lib/format';
+  import { formatAgo, formatTime, formatZoned, type Instant, type TimeFormat } from '#lib/format.ts';
   import { now } from './clock';
 
   interface Props {
@@ -14,7 +14,7 @@
   const text = $derived(format === 'ago' ? formatAgo(value, now()) : (zoned ? formatZoned : formatTime)(value, format));
 </script>
 
-<time class:zoned datetime={new Date(value).toJSON()} title={formatZoned(value)}>{text}</time>
+<time class={{ zoned }} datetime={new Date(value).toJSON()} title={formatZoned(value)}>{text}</time>
 
 <style>
   time:not(.zoned) {

@@ -1,8 +1,8 @@
 <!-- Chooses a time range: a preset, days of a calendar, or a typed start and end. -->
 <script lang="ts">
-  import { formatTime } from '$lib/format';
-  import { editableTime, readRange } from '$lib/time-input';
-  import { describeRange, resolveRange, type TimeRange } from '$lib/time-range';
+  import { formatTime } from '#lib/format.ts';
+  import { editableTime, readRange } from '#lib/time-input.ts';
+  import { describeRange, resolveRange, type TimeRange } from '#lib/time-range.ts';
   import DayPicker from './DayPicker.svelte';
   import Field from './Field.svelte';
   import Icon from './Icon.svelte';
@@ -60,7 +60,7 @@
   <div class="picker">
     <div class="presets" data-dense>
       {#each PRESETS as preset (preset.from)}
-        {@const name = describeRange(readRange(preset).range ?? preset)}
+        {const name = $derived(describeRange(readRange(preset).range ?? preset))}
         <button class="menu-item" type="button" aria-current={name === label} onclick={() => apply(preset)}>
           {name}
         </button>

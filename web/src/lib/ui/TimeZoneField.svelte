@@ -1,7 +1,7 @@
 <!-- Chooses the time zone of the whole interface. -->
 <script lang="ts">
-  import { preferences } from '$lib/preferences.svelte';
-  import { browserZone } from '$lib/time-zone';
+  import { preferences } from '#lib/preferences.svelte.ts';
+  import { browserZone } from '#lib/time-zone.ts';
   import Field from './Field.svelte';
 
   const zones = ['UTC', ...Intl.supportedValuesOf('timeZone').filter((zone) => zone !== 'UTC')];

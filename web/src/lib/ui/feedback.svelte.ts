@@ -1,6 +1,6 @@
 // Toasts, screen reader announcements and confirmation. The layout renders them with Feedback.svelte.
-import { toApiError } from '$lib/api';
-import { sentence } from '$lib/format';
+import { toApiError } from '#lib/api/index.ts';
+import { sentence } from '#lib/format.ts';
 
 interface Question {
   title: string;

@@ -1,11 +1,11 @@
 <!-- Tries the text in the editor on a real or made-up incident, without sending or changing anything. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { action, resource } from '$lib/api/resource.svelte';
-  import type { DryRun } from '$lib/api/types';
-  import { listIncidents } from '$lib/incidents/api';
-  import { describeSubject } from '$lib/incidents/labels';
-  import { Card, CodeBlock, ErrorMessage, Field, Status } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import type { DryRun } from '#lib/api/types.ts';
+  import { listIncidents } from '#lib/incidents/api.ts';
+  import { describeSubject } from '#lib/incidents/labels.ts';
+  import { Card, CodeBlock, ErrorMessage, Field, Status } from '#lib/ui/index.ts';
   import Steps from './Steps.svelte';
 
   let { text }: { text: string } = $props();

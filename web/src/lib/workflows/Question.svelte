@@ -1,9 +1,9 @@
 <!-- The open question of a run, with a button for each answer. -->
 <script lang="ts">
-  import { action } from '$lib/api/resource.svelte';
-  import { capitalize } from '$lib/format';
-  import { session } from '$lib/session.svelte';
-  import { ErrorMessage, Time, toast } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { capitalize } from '#lib/format.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { ErrorMessage, Time, toast } from '#lib/ui/index.ts';
   import { answerRun, type Run } from './api';
 
   let { run, onchange }: { run: Run; onchange: () => void } = $props();

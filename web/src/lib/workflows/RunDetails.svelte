@@ -1,11 +1,11 @@
 <!-- One run: its question, its steps and the incident as it was at the start. -->
 <script lang="ts">
-  import { action, resource } from '$lib/api/resource.svelte';
-  import { capitalize } from '$lib/format';
-  import { incidentPath } from '$lib/incidents/api';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Card, confirm, ErrorMessage, Loaded, Notice, Status, Time } from '$lib/ui';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import { capitalize } from '#lib/format.ts';
+  import { incidentPath } from '#lib/incidents/api.ts';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, confirm, ErrorMessage, Loaded, Notice, Status, Time } from '#lib/ui/index.ts';
   import { cancelRun, getRun, TONES } from './api';
   import Question from './Question.svelte';
   import Steps from './Steps.svelte';

@@ -1,8 +1,8 @@
 <!-- Runs, the newest first, with their open questions. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { capitalize } from '$lib/format';
-  import { Empty, Loaded, Status, Table, Time } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { capitalize } from '#lib/format.ts';
+  import { Empty, Loaded, Status, Table, Time } from '#lib/ui/index.ts';
   import { listRuns, runLink, TONES } from './api';
   import Question from './Question.svelte';
 

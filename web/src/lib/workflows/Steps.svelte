@@ -1,9 +1,9 @@
 <!-- The steps of a run or a dry run, with the rows and links that they have attached. -->
 <script lang="ts">
-  import type { RunStep } from '$lib/api/types';
-  import Remedy from '$lib/fleet/Remedy.svelte';
-  import { capitalize, plural } from '$lib/format';
-  import { CodeBlock, Status, Time } from '$lib/ui';
+  import type { RunStep } from '#lib/api/types.ts';
+  import Remedy from '#lib/fleet/Remedy.svelte';
+  import { capitalize, plural } from '#lib/format.ts';
+  import { CodeBlock, Status, Time } from '#lib/ui/index.ts';
   import { TONES } from './api';
 
   let { steps, dry = false }: { steps: RunStep[]; dry?: boolean } = $props();

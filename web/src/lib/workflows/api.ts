@@ -1,8 +1,8 @@
 // Requests about the runs of workflows, and the colours of their states.
-import { api } from '$lib/api';
-import type * as Api from '$lib/api/types';
-import { href } from '$lib/nav';
-import type { Tone } from '$lib/ui/icons';
+import { api } from '#lib/api/index.ts';
+import type * as Api from '#lib/api/types.ts';
+import { href } from '#lib/nav.ts';
+import type { Tone } from '#lib/ui/icons.ts';
 
 export type Run = Api.WorkflowRun;
 

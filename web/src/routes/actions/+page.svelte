@@ -1,13 +1,13 @@
 <!-- Response actions: what awaits approval, what is in force and what has ended. -->
 <script lang="ts">
-  import ActionList from '$lib/actions/ActionList.svelte';
-  import { ENDED, IN_FORCE, listActions, WAITING } from '$lib/actions/api';
-  import KeyDialog from '$lib/actions/KeyDialog.svelte';
-  import RequestDialog from '$lib/actions/RequestDialog.svelte';
-  import { api } from '$lib/api';
-  import { action, resource } from '$lib/api/resource.svelte';
-  import { session } from '$lib/session.svelte';
-  import { Card, confirm, ErrorMessage, Loaded, Notice, Page, Time } from '$lib/ui';
+  import ActionList from '#lib/actions/ActionList.svelte';
+  import { ENDED, IN_FORCE, listActions, WAITING } from '#lib/actions/api.ts';
+  import KeyDialog from '#lib/actions/KeyDialog.svelte';
+  import RequestDialog from '#lib/actions/RequestDialog.svelte';
+  import { api } from '#lib/api/index.ts';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, confirm, ErrorMessage, Loaded, Notice, Page, Time } from '#lib/ui/index.ts';
 
   const SECTIONS = [
     { title: 'Pending', state: WAITING, empty: 'No action awaits approval.' },
@@ -50,7 +50,7 @@
       <button type="button" class="button primary" onclick={() => (dialogs.request = true)}>New action</button>
       <button type="button" class="button" onclick={() => (dialogs.key = true)}>Become an approver</button>
       {#if !stop?.since || session.can('admin')}
-        {@const verb = stop?.since ? 'resume' : 'stop'}
+        {const verb = $derived(stop?.since ? 'resume' : 'stop')}
         <button type="button" class="button" onclick={() => toggle.run(verb)}>{QUESTIONS[verb].action}</button>
       {/if}
     {/if}
@@ -65,7 +65,7 @@
   <Loaded resource={lists}>
     {#snippet children(all)}
       {#each SECTIONS as { title, empty }, index (title)}
-        {@const { actions: items, more } = all[index]}
+        {const { actions: items, more } = $derived(all[index])}
         <Card {title}>
           {#if items.length}
             <ActionList label={title} {items} linkIncidents onchange={lists.reload} />

@@ -1,22 +1,22 @@
 <!-- The inventory of hosts, users and services. The node filters and pages it, since it can be large. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { download } from '$lib/api/download';
-  import { resource } from '$lib/api/resource.svelte';
-  import { CRITICALITIES, KINDS, listAssets } from '$lib/assets/api';
-  import AssetDialog from '$lib/assets/AssetDialog.svelte';
-  import AssetOwner from '$lib/assets/AssetOwner.svelte';
-  import ImportDialog from '$lib/assets/ImportDialog.svelte';
-  import { capitalize, formatNumber, plural } from '$lib/format';
-  import { debounced } from '$lib/incidents/debounced.svelte';
-  import FilterBar from '$lib/incidents/FilterBar.svelte';
-  import FilterField from '$lib/incidents/FilterField.svelte';
-  import IncidentSeverity from '$lib/incidents/IncidentSeverity.svelte';
-  import { matcher } from '$lib/incidents/labels';
-  import PageButtons, { PAGE_SIZE, pageStart } from '$lib/incidents/PageButtons.svelte';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Card, Empty, Icon, Loaded, Notice, Page, Table, Text, toast } from '$lib/ui';
+  import { download } from '#lib/api/download.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { CRITICALITIES, KINDS, listAssets } from '#lib/assets/api.ts';
+  import AssetDialog from '#lib/assets/AssetDialog.svelte';
+  import AssetOwner from '#lib/assets/AssetOwner.svelte';
+  import ImportDialog from '#lib/assets/ImportDialog.svelte';
+  import { capitalize, formatNumber, plural } from '#lib/format.ts';
+  import { debounced } from '#lib/incidents/debounced.svelte.ts';
+  import FilterBar from '#lib/incidents/FilterBar.svelte';
+  import FilterField from '#lib/incidents/FilterField.svelte';
+  import IncidentSeverity from '#lib/incidents/IncidentSeverity.svelte';
+  import { matcher } from '#lib/incidents/labels.ts';
+  import PageButtons, { PAGE_SIZE, pageStart } from '#lib/incidents/PageButtons.svelte';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Empty, Icon, Loaded, Notice, Page, Table, Text, toast } from '#lib/ui/index.ts';
 
   const COLUMNS = ['Name', 'Kind', 'Criticality', 'Owner', 'Aliases', 'Tags', { label: 'Actions', hidden: true }];
   const ALL = { value: '', label: 'All' };

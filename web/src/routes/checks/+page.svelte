@@ -1,18 +1,18 @@
 <!-- Uptime checks and heartbeats: all of them, or with `id` one. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { action, resource } from '$lib/api/resource.svelte';
-  import { KIND, listChecks, REFRESH_MS } from '$lib/checks/api';
-  import CheckDetails from '$lib/checks/CheckDetails.svelte';
-  import CheckList from '$lib/checks/CheckList.svelte';
-  import CheckState from '$lib/checks/CheckState.svelte';
-  import { deleteDocument, getDocument, switchDocument } from '$lib/documents/api';
-  import { DELEGATE_CHECKS } from '$lib/fleet/file-changes';
-  import FileChange from '$lib/fleet/FileChange.svelte';
-  import { sentence } from '$lib/format';
-  import { href, navigate, setParams } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { confirm, ErrorMessage, Loaded, Notice, Page, Tabs } from '$lib/ui';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import { KIND, listChecks, REFRESH_MS } from '#lib/checks/api.ts';
+  import CheckDetails from '#lib/checks/CheckDetails.svelte';
+  import CheckList from '#lib/checks/CheckList.svelte';
+  import CheckState from '#lib/checks/CheckState.svelte';
+  import { deleteDocument, getDocument, switchDocument } from '#lib/documents/api.ts';
+  import { DELEGATE_CHECKS } from '#lib/fleet/file-changes.ts';
+  import FileChange from '#lib/fleet/FileChange.svelte';
+  import { sentence } from '#lib/format.ts';
+  import { href, navigate, setParams } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { confirm, ErrorMessage, Loaded, Notice, Page, Tabs } from '#lib/ui/index.ts';
 
   const PERIODS = ['1', '7', '30', '90'].map((id) => ({ id, label: id === '1' ? '24 hours' : `${id} days` }));
 
@@ -42,8 +42,8 @@
   {#snippet actions()}
     {#if id}<a class="link" href={href('/checks')}>All checks</a>{/if}
     {#if session.can('operateAll') && open}
-      {@const { id, state } = open}
-      {@const verb = state === 'paused' ? 'activate' : 'deactivate'}
+      {const { id, state } = $derived(open)}
+      {const verb = $derived(state === 'paused' ? 'activate' : 'deactivate')}
       <a class="button" href={href('/checks/edit', { id })}>Edit</a>
       <button type="button" class="button" onclick={() => change.run(() => switchDocument(KIND, id, verb))}>
         {state === 'paused' ? 'Resume' : 'Pause'}

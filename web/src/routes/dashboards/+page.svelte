@@ -1,15 +1,15 @@
 <!-- The list of dashboards, and the editor for a new one. -->
 <script lang="ts">
-  import { resource } from '$lib/api/resource.svelte';
-  import { builtins } from '$lib/dashboards/builtin';
-  import Editor from '$lib/dashboards/Editor.svelte';
-  import ImportDialog from '$lib/dashboards/ImportDialog.svelte';
-  import { parseDashboard, type Dashboard } from '$lib/dashboards/schema';
-  import { listDashboards } from '$lib/dashboards/store';
-  import { sharedRange } from '$lib/memory.svelte';
-  import { href, navigate } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Card, Dialog, Empty, Field, Loaded, Page, Text, Time } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { builtins } from '#lib/dashboards/builtin.ts';
+  import Editor from '#lib/dashboards/Editor.svelte';
+  import ImportDialog from '#lib/dashboards/ImportDialog.svelte';
+  import { parseDashboard, type Dashboard } from '#lib/dashboards/schema.ts';
+  import { listDashboards } from '#lib/dashboards/store.ts';
+  import { sharedRange } from '#lib/memory.svelte.ts';
+  import { href, navigate } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Dialog, Empty, Field, Loaded, Page, Text, Time } from '#lib/ui/index.ts';
 
   const saved = resource(listDashboards, { live: ['dashboards'] });
 

@@ -1,12 +1,12 @@
 <!-- Explains the events of a query, or whatever went wrong in a time range. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import ExplainCard from '$lib/explain/ExplainCard.svelte';
-  import { href, setParams } from '$lib/nav';
-  import { absoluteRange } from '$lib/search/url';
-  import { resolveRange } from '$lib/time-range';
-  import { Field, Page } from '$lib/ui';
-  import TimeRangePicker from '$lib/ui/TimeRangePicker.svelte';
+  import ExplainCard from '#lib/explain/ExplainCard.svelte';
+  import { href, setParams } from '#lib/nav.ts';
+  import { absoluteRange } from '#lib/search/url.ts';
+  import { resolveRange } from '#lib/time-range.ts';
+  import { Field, Page } from '#lib/ui/index.ts';
+  import TimeRangePicker from '#lib/ui/TimeRangePicker.svelte';
 
   const DAY_MS = 86_400_000;
   const BASELINES = [

@@ -1,29 +1,29 @@
 <!-- The metrics page. Its state is the URL: controls change the URL, and a change of the URL runs the queries. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import type { MetricPanel, MetricQuery } from '$lib/dashboards/schema';
-  import Toolbar from '$lib/dashboards/Toolbar.svelte';
-  import { UNIT_OPTIONS } from '$lib/dashboards/units';
-  import { coarseJson } from '$lib/dashboards/variables';
-  import { createView, delayRefresh } from '$lib/dashboards/view.svelte';
-  import { formatDuration, formatZoned, plural } from '$lib/format';
-  import AddToDashboard from '$lib/dashboards/AddToDashboard.svelte';
-  import { fetchMetrics, isNativeHistogram, type Metric } from '$lib/metrics/api';
-  import { loadMetrics } from '$lib/metrics/load';
-  import MetricBrowser from '$lib/metrics/MetricBrowser.svelte';
-  import MetricResult from '$lib/metrics/MetricResult.svelte';
-  import NoMetrics from '$lib/metrics/NoMetrics.svelte';
-  import { selectorsOf, withMatcher } from '$lib/metrics/promql';
-  import QueryList from '$lib/metrics/QueryList.svelte';
-  import { firstRecipe, queryOf, recipeOf, unitOf, type Catalog, type Recipe } from '$lib/metrics/recipe';
-  import RecipeBar from '$lib/metrics/RecipeBar.svelte';
-  import { queryParams, readUrl, withoutBlanks } from '$lib/metrics/url';
-  import { href, keepOnSignIn, setParams } from '$lib/nav';
-  import CreateAlert from '$lib/rules/CreateAlert.svelte';
-  import { session } from '$lib/session.svelte';
-  import { shortcuts } from '$lib/shortcuts.svelte';
-  import { Card, Empty, ErrorMessage, Loaded, Page, Tabs, Text } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type { MetricPanel, MetricQuery } from '#lib/dashboards/schema.ts';
+  import Toolbar from '#lib/dashboards/Toolbar.svelte';
+  import { UNIT_OPTIONS } from '#lib/dashboards/units.ts';
+  import { coarseJson } from '#lib/dashboards/variables.ts';
+  import { createView, delayRefresh } from '#lib/dashboards/view.svelte.ts';
+  import { formatDuration, formatZoned, plural } from '#lib/format.ts';
+  import AddToDashboard from '#lib/dashboards/AddToDashboard.svelte';
+  import { fetchMetrics, isNativeHistogram, type Metric } from '#lib/metrics/api.ts';
+  import { loadMetrics } from '#lib/metrics/load.ts';
+  import MetricBrowser from '#lib/metrics/MetricBrowser.svelte';
+  import MetricResult from '#lib/metrics/MetricResult.svelte';
+  import NoMetrics from '#lib/metrics/NoMetrics.svelte';
+  import { selectorsOf, withMatcher } from '#lib/metrics/promql.ts';
+  import QueryList from '#lib/metrics/QueryList.svelte';
+  import { firstRecipe, queryOf, recipeOf, unitOf, type Catalog, type Recipe } from '#lib/metrics/recipe.ts';
+  import RecipeBar from '#lib/metrics/RecipeBar.svelte';
+  import { queryParams, readUrl, withoutBlanks } from '#lib/metrics/url.ts';
+  import { href, keepOnSignIn, setParams } from '#lib/nav.ts';
+  import CreateAlert from '#lib/rules/CreateAlert.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { shortcuts } from '#lib/shortcuts.svelte.ts';
+  import { Card, Empty, ErrorMessage, Loaded, Page, Tabs, Text } from '#lib/ui/index.ts';
 
   const TABS = [
     { id: 'line', label: 'Lines' },

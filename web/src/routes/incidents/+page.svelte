@@ -3,16 +3,16 @@
   import { SvelteSet } from 'svelte/reactivity';
   import { afterNavigate } from '$app/navigation';
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import { plural } from '$lib/format';
-  import { listIncidents, UNRESOLVED, type Incident } from '$lib/incidents/api';
-  import BulkActions from '$lib/incidents/BulkActions.svelte';
-  import IncidentFilters from '$lib/incidents/IncidentFilters.svelte';
-  import IncidentList from '$lib/incidents/IncidentList.svelte';
-  import Pager from '$lib/incidents/Pager.svelte';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Card, Empty, Icon, Loaded, Notice, Page } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { plural } from '#lib/format.ts';
+  import { listIncidents, UNRESOLVED, type Incident } from '#lib/incidents/api.ts';
+  import BulkActions from '#lib/incidents/BulkActions.svelte';
+  import IncidentFilters from '#lib/incidents/IncidentFilters.svelte';
+  import IncidentList from '#lib/incidents/IncidentList.svelte';
+  import Pager from '#lib/incidents/Pager.svelte';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Empty, Icon, Loaded, Notice, Page } from '#lib/ui/index.ts';
 
   const LIMIT = 500;
   const params = $derived(page.url.searchParams);

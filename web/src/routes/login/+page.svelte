@@ -1,14 +1,14 @@
 <!-- Sign-in with every method that the node offers. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { api } from '$lib/api';
-  import { action, resource } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import AuthPanel from '$lib/auth/AuthPanel.svelte';
-  import SignInForm from '$lib/auth/SignInForm.svelte';
-  import { href, navigate, safeNext } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { ErrorMessage, Field, Notice } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { action, resource } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import AuthPanel from '#lib/auth/AuthPanel.svelte';
+  import SignInForm from '#lib/auth/SignInForm.svelte';
+  import { href, navigate, safeNext } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { ErrorMessage, Field, Notice } from '#lib/ui/index.ts';
 
   const SSO_ERRORS = new Map([
     ['sso_no_group', 'None of your groups has access to Vigil. Ask an administrator to map one.'],
@@ -31,7 +31,7 @@
 
   async function onsignedin() {
     await session.refresh();
-    await navigate(next, undefined, { replaceState: true });
+    await navigate(next, undefined, { replace: true });
   }
 
   const useCertificate = action(async () => {

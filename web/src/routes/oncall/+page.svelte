@@ -1,18 +1,18 @@
 <!-- Who is on call now in every schedule, and the calendar of one. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import type { ScheduleImported } from '$lib/api/types';
-  import DocumentForm from '$lib/forms/DocumentForm.svelte';
-  import { href, navigate } from '$lib/nav';
-  import DrillDialog from '$lib/paging/DrillDialog.svelte';
-  import { listSchedules, names } from '$lib/schedules/api';
-  import FeedDialog from '$lib/schedules/FeedDialog.svelte';
-  import ImportDialog from '$lib/schedules/ImportDialog.svelte';
-  import ScheduleView from '$lib/schedules/ScheduleView.svelte';
-  import Warnings from '$lib/schedules/Warnings.svelte';
-  import { session } from '$lib/session.svelte';
-  import { Card, Empty, Loaded, Page, Status, Table, Time } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type { ScheduleImported } from '#lib/api/types.ts';
+  import DocumentForm from '#lib/forms/DocumentForm.svelte';
+  import { href, navigate } from '#lib/nav.ts';
+  import DrillDialog from '#lib/paging/DrillDialog.svelte';
+  import { listSchedules, names } from '#lib/schedules/api.ts';
+  import FeedDialog from '#lib/schedules/FeedDialog.svelte';
+  import ImportDialog from '#lib/schedules/ImportDialog.svelte';
+  import ScheduleView from '#lib/schedules/ScheduleView.svelte';
+  import Warnings from '#lib/schedules/Warnings.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Empty, Loaded, Page, Status, Table, Time } from '#lib/ui/index.ts';
 
   // A handover changes no document, so the list is also read again by the clock.
   const schedules = resource(listSchedules, { live: ['documents'], everyMs: 15_000 });

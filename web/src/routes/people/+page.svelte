@@ -1,17 +1,17 @@
 <!-- People: all accounts, with invitations and password resets. -->
 <script lang="ts">
-  import { absoluteUrl, api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { href } from '$lib/nav';
-  import { watchList, type User } from '$lib/people/api';
-  import GrantSummary from '$lib/people/GrantSummary.svelte';
-  import ResetDialog from '$lib/people/ResetDialog.svelte';
-  import SecretDialog from '$lib/people/SecretDialog.svelte';
-  import UserActions from '$lib/people/UserActions.svelte';
-  import UserDialog from '$lib/people/UserDialog.svelte';
-  import Sessions from '$lib/profile/Sessions.svelte';
-  import { session } from '$lib/session.svelte';
-  import { Card, Dialog, Empty, Field, Icon, Loaded, Page, Status, Table, Time, toast } from '$lib/ui';
+  import { absoluteUrl, api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { href } from '#lib/nav.ts';
+  import { watchList, type User } from '#lib/people/api.ts';
+  import GrantSummary from '#lib/people/GrantSummary.svelte';
+  import ResetDialog from '#lib/people/ResetDialog.svelte';
+  import SecretDialog from '#lib/people/SecretDialog.svelte';
+  import UserActions from '#lib/people/UserActions.svelte';
+  import UserDialog from '#lib/people/UserDialog.svelte';
+  import Sessions from '#lib/profile/Sessions.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Dialog, Empty, Field, Icon, Loaded, Page, Status, Table, Time, toast } from '#lib/ui/index.ts';
 
   const COLUMNS = ['User', 'Own role', 'Groups', 'Provider', 'Status', { label: 'Actions', hidden: true }];
   const STATES = { active: 'Active', disabled: 'Disabled', erased: 'Erased', unreadable: 'Unreadable on this node' };
@@ -120,7 +120,7 @@
 {#if dialog?.kind === 'edit'}
   <UserDialog user={dialog.user} groups={groups.data ?? []} onsaved={saved} {onclose} />
 {:else if dialog?.kind === 'reset'}
-  {@const { user } = dialog}
+  {const { user } = $derived(dialog)}
   <ResetDialog name={user.name} onreset={(removeFactors) => invite(user, removeFactors)} {onclose} />
 {:else if dialog?.kind === 'sessions'}
   <Dialog open title="Sessions of {dialog.user.name}" {onclose}>

@@ -1,12 +1,12 @@
 <!-- The signed-in user's own account, credentials and session. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { href } from '$lib/nav';
-  import GrantSummary from '$lib/people/GrantSummary.svelte';
-  import Security from '$lib/profile/Security.svelte';
-  import Sessions from '$lib/profile/Sessions.svelte';
-  import { session } from '$lib/session.svelte';
-  import { Card, confirm, Empty, Notice, Page, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { href } from '#lib/nav.ts';
+  import GrantSummary from '#lib/people/GrantSummary.svelte';
+  import Security from '#lib/profile/Security.svelte';
+  import Sessions from '#lib/profile/Sessions.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, confirm, Empty, Notice, Page, toast } from '#lib/ui/index.ts';
 
   async function signOutEverywhere() {
     const message = 'All your sessions end, in browsers and on the command line, including this one.';
@@ -19,7 +19,7 @@
 
 <Page title="Profile">
   {#if session.me}
-    {@const { user, groups, grants } = session.me}
+    {const { user, groups, grants } = $derived(session.me)}
     {#if !grants.length}<Notice tone="warn">Your account has no role yet. Ask an administrator for one.</Notice>{/if}
     <div class="columns">
       <div class="stack">

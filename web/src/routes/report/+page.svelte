@@ -1,17 +1,17 @@
 <!-- The errors, rules, services and pages that stood out in a period. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { api } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { capitalize, formatNumber, formatTimesIn, sentence } from '$lib/format';
-  import Pager from '$lib/incidents/Pager.svelte';
-  import { href, setParams } from '$lib/nav';
-  import { rulePath } from '$lib/rules/api';
-  import { formatNanos } from '$lib/traces/format';
-  import { Card, Loaded, Notice, Page, Table, Text } from '$lib/ui';
-  import Sparkline from '$lib/ui/Sparkline.svelte';
-  import TimeRangePicker from '$lib/ui/TimeRangePicker.svelte';
+  import { api } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { capitalize, formatNumber, formatTimesIn, sentence } from '#lib/format.ts';
+  import Pager from '#lib/incidents/Pager.svelte';
+  import { href, setParams } from '#lib/nav.ts';
+  import { rulePath } from '#lib/rules/api.ts';
+  import { formatNanos } from '#lib/traces/format.ts';
+  import { Card, Loaded, Notice, Page, Table, Text } from '#lib/ui/index.ts';
+  import Sparkline from '#lib/ui/Sparkline.svelte';
+  import TimeRangePicker from '#lib/ui/TimeRangePicker.svelte';
 
   const SUBJECTS = { events: 'Pattern', incidents: 'Rule', pages: 'Rule', latency: 'Service' };
 
@@ -42,7 +42,7 @@
     {#snippet children({ warnings, sections, rules_without_data })}
       {#each warnings as warning (warning)}<Notice tone="warn">{sentence(warning)}</Notice>{/each}
       {#each sections as { title, measure, items } (title)}
-        {@const format = measure === 'latency' ? formatNanos : formatNumber}
+        {const format = $derived(measure === 'latency' ? formatNanos : formatNumber)}
         <Card {title}>
           {#if items.length}
             <Table label={title} columns={columnsOf(measure)} rows={items}>

@@ -2,19 +2,19 @@
 <script lang="ts">
   import { SvelteSet } from 'svelte/reactivity';
   import { page } from '$app/state';
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import { formatNumber } from '$lib/format';
-  import type { Risk } from '$lib/incidents/api';
-  import FilterBar from '$lib/incidents/FilterBar.svelte';
-  import FilterField from '$lib/incidents/FilterField.svelte';
-  import IncidentSeverity from '$lib/incidents/IncidentSeverity.svelte';
-  import { matcher } from '$lib/incidents/labels';
-  import Pager from '$lib/incidents/Pager.svelte';
-  import RiskReasons from '$lib/incidents/RiskReasons.svelte';
-  import { href } from '$lib/nav';
-  import { Card, Empty, Loaded, Page, Table, Text, Time } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { formatNumber } from '#lib/format.ts';
+  import type { Risk } from '#lib/incidents/api.ts';
+  import FilterBar from '#lib/incidents/FilterBar.svelte';
+  import FilterField from '#lib/incidents/FilterField.svelte';
+  import IncidentSeverity from '#lib/incidents/IncidentSeverity.svelte';
+  import { matcher } from '#lib/incidents/labels.ts';
+  import Pager from '#lib/incidents/Pager.svelte';
+  import RiskReasons from '#lib/incidents/RiskReasons.svelte';
+  import { href } from '#lib/nav.ts';
+  import { Card, Empty, Loaded, Page, Table, Text, Time } from '#lib/ui/index.ts';
 
   const LIMIT = 1000;
   const COLUMNS = [
@@ -57,7 +57,7 @@
   {/snippet}
   <Loaded resource={risks}>
     {#snippet children(all)}
-      {@const found = all.filter(matches)}
+      {const found = $derived(all.filter(matches))}
       <FilterBar>
         <FilterField name="q" label="Filter" placeholder="Host, user or other value" />
         <FilterField name="type" label="Type" options={types} />

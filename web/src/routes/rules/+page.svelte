@@ -2,22 +2,22 @@
 <script lang="ts">
   import { SvelteSet } from 'svelte/reactivity';
   import { page } from '$app/state';
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import { capitalize, formatNumber, plural } from '$lib/format';
-  import { listIncidents, SEVERITIES } from '$lib/incidents/api';
-  import FilterBar from '$lib/incidents/FilterBar.svelte';
-  import FilterField from '$lib/incidents/FilterField.svelte';
-  import Pager from '$lib/incidents/Pager.svelte';
-  import { href } from '$lib/nav';
-  import { ruleIdOf } from '$lib/rules/api';
-  import BulkSwitch from '$lib/rules/BulkSwitch.svelte';
-  import { filterRules, needsAttention, STATES, tacticOptions } from '$lib/rules/filter';
-  import ImportDialog from '$lib/rules/ImportDialog.svelte';
-  import RuleTable from '$lib/rules/RuleTable.svelte';
-  import { session } from '$lib/session.svelte';
-  import { Card, Empty, Loaded, Page } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { capitalize, formatNumber, plural } from '#lib/format.ts';
+  import { listIncidents, SEVERITIES } from '#lib/incidents/api.ts';
+  import FilterBar from '#lib/incidents/FilterBar.svelte';
+  import FilterField from '#lib/incidents/FilterField.svelte';
+  import Pager from '#lib/incidents/Pager.svelte';
+  import { href } from '#lib/nav.ts';
+  import { ruleIdOf } from '#lib/rules/api.ts';
+  import BulkSwitch from '#lib/rules/BulkSwitch.svelte';
+  import { filterRules, needsAttention, STATES, tacticOptions } from '#lib/rules/filter.ts';
+  import ImportDialog from '#lib/rules/ImportDialog.svelte';
+  import RuleTable from '#lib/rules/RuleTable.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Empty, Loaded, Page } from '#lib/ui/index.ts';
 
   const ANY = { value: '', label: 'All' };
   const LEVELS = [ANY, ...SEVERITIES.map((value) => ({ value, label: capitalize(value) }))];
@@ -71,7 +71,7 @@
           {#if tactics.length}<FilterField name="tactic" label="ATT&CK tactic" options={[ANY, ...tactics]} />{/if}
         </FilterBar>
       {/if}
-      {@const enabled = found.filter(({ state }) => state === 'active').length}
+      {const enabled = $derived(found.filter(({ state }) => state === 'active').length)}
       <Card title="{plural(found.length, 'rule')}, {formatNumber(enabled)} active" flush>
         {#snippet actions()}{#if session.can('operate')}<BulkSwitch
               rules={found}

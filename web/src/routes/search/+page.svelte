@@ -3,28 +3,28 @@
   import { onDestroy, untrack } from 'svelte';
   import { MediaQuery } from 'svelte/reactivity';
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import { busyWhile } from '$lib/busy.svelte';
-  import { keepOnSignIn, paramsOf, setParams, type Params } from '$lib/nav';
-  import { preferences } from '$lib/preferences.svelte';
-  import type EventList from '$lib/search/EventList.svelte';
-  import { toggleValue } from '$lib/search/facets';
-  import FieldList from '$lib/search/FieldList.svelte';
-  import { addToHistory } from '$lib/search/history';
-  import QueryBar from '$lib/search/QueryBar.svelte';
-  import ResultPane from '$lib/search/ResultPane.svelte';
-  import { eventScope, Results } from '$lib/search/results.svelte';
-  import { allColumns, shortColumns, toggled } from '$lib/search/columns';
-  import { defaultColumns } from '$lib/search/common';
-  import { eventId, type FieldActions } from '$lib/search/row';
-  import Summary from '$lib/search/Summary.svelte';
-  import { Tail } from '$lib/search/tail.svelte';
-  import Timeline from '$lib/search/Timeline.svelte';
-  import { CLOSED_EVENT, columnParams, readUrl } from '$lib/search/url';
-  import { addCondition, equals } from '$lib/search/vql';
-  import { shortcuts } from '$lib/shortcuts.svelte';
-  import type { TimeRange } from '$lib/time-range';
-  import { ErrorMessage, Icon, Page } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { busyWhile } from '#lib/busy.svelte.ts';
+  import { keepOnSignIn, paramsOf, setParams, type Params } from '#lib/nav.ts';
+  import { preferences } from '#lib/preferences.svelte.ts';
+  import type EventList from '#lib/search/EventList.svelte';
+  import { toggleValue } from '#lib/search/facets.ts';
+  import FieldList from '#lib/search/FieldList.svelte';
+  import { addToHistory } from '#lib/search/history.ts';
+  import QueryBar from '#lib/search/QueryBar.svelte';
+  import ResultPane from '#lib/search/ResultPane.svelte';
+  import { eventScope, Results } from '#lib/search/results.svelte.ts';
+  import { allColumns, shortColumns, toggled } from '#lib/search/columns.ts';
+  import { defaultColumns } from '#lib/search/common.ts';
+  import { eventId, type FieldActions } from '#lib/search/row.ts';
+  import Summary from '#lib/search/Summary.svelte';
+  import { Tail } from '#lib/search/tail.svelte.ts';
+  import Timeline from '#lib/search/Timeline.svelte';
+  import { CLOSED_EVENT, columnParams, readUrl } from '#lib/search/url.ts';
+  import { addCondition, equals } from '#lib/search/vql.ts';
+  import { shortcuts } from '#lib/shortcuts.svelte.ts';
+  import type { TimeRange } from '#lib/time-range.ts';
+  import { ErrorMessage, Icon, Page } from '#lib/ui/index.ts';
 
   const RECOUNT_MS = 5000;
   const results = new Results();
@@ -139,7 +139,7 @@
   // The first rows do not wait for the panel's code. It is fetched at the first sign of a user, before a row is opened.
   let isUsed = $state(false);
   const needsPanel = $derived(isUsed || Boolean(url.event));
-  const panel = resource(async () => (needsPanel ? import('$lib/search/EventPanel.svelte') : undefined));
+  const panel = resource(async () => (needsPanel ? import('#lib/search/EventPanel.svelte') : undefined));
   const EventPanel = $derived(panel.data?.default);
 </script>
 
@@ -150,7 +150,7 @@
 />
 
 <Page title={q ? `${q.slice(0, 60)} · Search` : 'Search'} full>
-  <div class:brief={!toolsOpen} inert={covered && overlay.current}>
+  <div class={{ brief: !toolsOpen }} inert={covered && overlay.current}>
     <QueryBar
       bind:draft
       bind:toolsOpen
@@ -162,9 +162,7 @@
     />
   </div>
   <div
-    class="work"
-    class:with-event={url.event}
-    class:brief={!toolsOpen}
+    class={['work', { 'with-event': url.event, brief: !toolsOpen }]}
     style:--chosen-width={preferences.eventPaneWidth ? `${preferences.eventPaneWidth}px` : undefined}
   >
     <div class="main" inert={covered}>
@@ -187,10 +185,10 @@
       <button class="button ghost" type="button" aria-expanded={fieldsOpen} onclick={() => (fieldsOpen = !fieldsOpen)}>
         <Icon name="filter" />Fields<Icon name={fieldsOpen ? 'up' : 'down'} />
       </button>
-      <section aria-label="Fields" class:open={fieldsOpen}><FieldList query={q} {results} {actions} /></section>
+      <section aria-label="Fields" class={{ open: fieldsOpen }}><FieldList query={q} {results} {actions} /></section>
     </div>
     {#if url.event && EventPanel}
-      {@const listed = rows.find((row) => eventId(row) === url.event)}
+      {const listed = $derived(rows.find((row) => eventId(row) === url.event))}
       <EventPanel {url} {listed} {actions} onstep={listed && list?.step} onclose={closeEvent} />
     {:else if url.event}
       <div aria-busy={panel.loading}><ErrorMessage error={panel.error} retry={() => location.reload()} /></div>

@@ -1,12 +1,12 @@
 <!-- Settings: where this node's events come from. -->
 <script lang="ts">
-  import { FLEET_PAGE } from '$lib/fleet/fleet';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import Sources from '$lib/settings/Sources.svelte';
-  import { watchStatus } from '$lib/settings/status';
-  import SendEvents from '$lib/setup/SendEvents.svelte';
-  import { Card, Loaded, Page } from '$lib/ui';
+  import { FLEET_PAGE } from '#lib/fleet/fleet.ts';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import Sources from '#lib/settings/Sources.svelte';
+  import { watchStatus } from '#lib/settings/status.ts';
+  import SendEvents from '#lib/setup/SendEvents.svelte';
+  import { Card, Loaded, Page } from '#lib/ui/index.ts';
 
   const status = watchStatus();
 </script>

@@ -1,13 +1,13 @@
 <!-- The first visit: creates the administrator or joins a cluster, and then leads to the guided path. -->
 <script lang="ts">
-  import SignInForm from '$lib/auth/SignInForm.svelte';
-  import { href, navigate } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import FirstRun from '$lib/setup/FirstRun.svelte';
-  import { STEPS } from '$lib/setup/progress';
-  import Step from '$lib/setup/Step.svelte';
-  import { Notice } from '$lib/ui';
-  import { autofocus } from '$lib/ui/focus';
+  import SignInForm from '#lib/auth/SignInForm.svelte';
+  import { href, navigate } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import FirstRun from '#lib/setup/FirstRun.svelte';
+  import { STEPS } from '#lib/setup/progress.ts';
+  import Step from '#lib/setup/Step.svelte';
+  import { Notice } from '#lib/ui/index.ts';
+  import { autofocus } from '#lib/ui/focus.ts';
 
   const POLL_MS = 1000;
   let joinedBy = $state('');

@@ -1,6 +1,6 @@
 // Once a node has accounts, its setup continues on the guided path.
-import { href, signInHref } from '$lib/nav';
-import { session } from '$lib/session.svelte';
+import { href, signInHref } from '#lib/nav.ts';
+import { session } from '#lib/session.svelte.ts';
 import { redirect } from '@sveltejs/kit';
 import type { PageLoad } from './$types';
 

@@ -1,18 +1,18 @@
 <!-- Silences: what each matches, who created it and why. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import type { Silences } from '$lib/api/types';
-  import { capitalize } from '$lib/format';
-  import type { Silence } from '$lib/incidents/api';
-  import EndSilence from '$lib/incidents/EndSilence.svelte';
-  import Pager from '$lib/incidents/Pager.svelte';
-  import SilenceDialog from '$lib/incidents/SilenceDialog.svelte';
-  import { href } from '$lib/nav';
-  import { describeMatcher } from '$lib/rules/titles';
-  import { session } from '$lib/session.svelte';
-  import { zoneName } from '$lib/time-zone';
-  import { Card, Empty, Loaded, Page, Table, Text, Time } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type { Silences } from '#lib/api/types.ts';
+  import { capitalize } from '#lib/format.ts';
+  import type { Silence } from '#lib/incidents/api.ts';
+  import EndSilence from '#lib/incidents/EndSilence.svelte';
+  import Pager from '#lib/incidents/Pager.svelte';
+  import SilenceDialog from '#lib/incidents/SilenceDialog.svelte';
+  import { href } from '#lib/nav.ts';
+  import { describeMatcher } from '#lib/rules/titles.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { zoneName } from '#lib/time-zone.ts';
+  import { Card, Empty, Loaded, Page, Table, Text, Time } from '#lib/ui/index.ts';
 
   const silences = resource((signal) => api.get<Silences>('/v1/silences', { signal }), {
     live: ['silences'],
@@ -72,8 +72,8 @@
   {/snippet}
   <Loaded resource={silences}>
     {#snippet children({ silences: all, mutes })}
-      {@const current = all.filter(({ state }) => state !== 'expired')}
-      {@const expired = all.filter(({ state }) => state === 'expired')}
+      {const current = $derived(all.filter(({ state }) => state !== 'expired'))}
+      {const expired = $derived(all.filter(({ state }) => state === 'expired'))}
       <Card title="Active and scheduled" flush>
         {#if current.length}
           {@render table('Active and scheduled silences', current)}

@@ -1,21 +1,21 @@
 <!-- Nodes: cluster members with their lag, health and configuration, join requests and invitations. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { resource } from '$lib/api/resource.svelte';
-  import FleetNodes from '$lib/fleet/FleetNodes.svelte';
-  import { session } from '$lib/session.svelte';
-  import Copies from '$lib/sites/Copies.svelte';
-  import Disk from '$lib/sites/Disk.svelte';
-  import Invite from '$lib/sites/Invite.svelte';
-  import JoinRequest from '$lib/sites/JoinRequest.svelte';
-  import MemberDialog from '$lib/sites/MemberDialog.svelte';
-  import Members from '$lib/sites/Members.svelte';
-  import Placement from '$lib/sites/Placement.svelte';
-  import { summarize, type Cluster } from '$lib/sites/peers';
-  import Verification from '$lib/sites/Verification.svelte';
-  import { Card, Loaded, Notice, Page, Status } from '$lib/ui';
-  import { readable } from '$lib/sites/text';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import FleetNodes from '#lib/fleet/FleetNodes.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import Copies from '#lib/sites/Copies.svelte';
+  import Disk from '#lib/sites/Disk.svelte';
+  import Invite from '#lib/sites/Invite.svelte';
+  import JoinRequest from '#lib/sites/JoinRequest.svelte';
+  import MemberDialog from '#lib/sites/MemberDialog.svelte';
+  import Members from '#lib/sites/Members.svelte';
+  import Placement from '#lib/sites/Placement.svelte';
+  import { summarize, type Cluster } from '#lib/sites/peers.ts';
+  import Verification from '#lib/sites/Verification.svelte';
+  import { Card, Loaded, Notice, Page, Status } from '#lib/ui/index.ts';
+  import { readable } from '#lib/sites/text.ts';
 
   const peers = resource(async (signal) => (await api.get<Api.Peers>('/v1/peers', { signal })).peers, {
     live: ['peers'],

@@ -1,9 +1,9 @@
 <!-- The guided path from a new node to a delivered test page. -->
 <script lang="ts">
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import GuidedPath from '$lib/setup/GuidedPath.svelte';
-  import { Notice, Page } from '$lib/ui';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import GuidedPath from '#lib/setup/GuidedPath.svelte';
+  import { Notice, Page } from '#lib/ui/index.ts';
 </script>
 
 <Page title="Get started" narrow>

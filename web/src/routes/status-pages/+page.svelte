@@ -1,11 +1,11 @@
 <!-- The public status pages: their notices and subscribers, and the editor of their documents. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import RoutingDocuments from '$lib/paging/RoutingDocuments.svelte';
-  import { listPages } from '$lib/status-pages/api';
-  import PublishedPage from '$lib/status-pages/PublishedPage.svelte';
-  import { Loaded, Page } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import RoutingDocuments from '#lib/paging/RoutingDocuments.svelte';
+  import { listPages } from '#lib/status-pages/api.ts';
+  import PublishedPage from '#lib/status-pages/PublishedPage.svelte';
+  import { Loaded, Page } from '#lib/ui/index.ts';
 
   const published = resource(listPages, { live: ['documents'], everyMs: 10_000 });
 </script>

@@ -1,22 +1,22 @@
 <!-- Trace search. Its state is the URL: controls change the URL, and a change of the URL runs the search. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import Toolbar from '$lib/dashboards/Toolbar.svelte';
-  import { createView, delayRefresh } from '$lib/dashboards/view.svelte';
-  import { formatNumber, plural, sentence } from '$lib/format';
-  import Warnings from '$lib/metrics/Warnings.svelte';
-  import { href, setParams } from '$lib/nav';
-  import { searchTraces, type FoundTrace, type TraceDurations } from '$lib/traces/api';
-  import Comparison from '$lib/traces/Comparison.svelte';
-  import Durations from '$lib/traces/Durations.svelte';
-  import { matchesEverything, readFilter, toTraceql } from '$lib/traces/filter';
-  import { traceHref } from '$lib/traces/id';
-  import NoTraces from '$lib/traces/NoTraces.svelte';
-  import { readRegion } from '$lib/traces/region';
-  import SearchForm from '$lib/traces/SearchForm.svelte';
-  import TraceTable from '$lib/traces/TraceTable.svelte';
-  import { Card, Empty, ErrorMessage, Notice, Page, Text } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import Toolbar from '#lib/dashboards/Toolbar.svelte';
+  import { createView, delayRefresh } from '#lib/dashboards/view.svelte.ts';
+  import { formatNumber, plural, sentence } from '#lib/format.ts';
+  import Warnings from '#lib/metrics/Warnings.svelte';
+  import { href, setParams } from '#lib/nav.ts';
+  import { searchTraces, type FoundTrace, type TraceDurations } from '#lib/traces/api.ts';
+  import Comparison from '#lib/traces/Comparison.svelte';
+  import Durations from '#lib/traces/Durations.svelte';
+  import { matchesEverything, readFilter, toTraceql } from '#lib/traces/filter.ts';
+  import { traceHref } from '#lib/traces/id.ts';
+  import NoTraces from '#lib/traces/NoTraces.svelte';
+  import { readRegion } from '#lib/traces/region.ts';
+  import SearchForm from '#lib/traces/SearchForm.svelte';
+  import TraceTable from '#lib/traces/TraceTable.svelte';
+  import { Card, Empty, ErrorMessage, Notice, Page, Text } from '#lib/ui/index.ts';
 
   const LIMITS = [100, 500, 2000];
   const ORDERS = [
@@ -89,7 +89,7 @@
   {#if result.data && (traces.length > 0 || !result.data.asked.region)}
     <Card flush>
       {#if traces.length > 0}
-        {@const noun = result.data.asked.region ? 'selected trace' : 'trace'}
+        {const noun = $derived(result.data.asked.region ? 'selected trace' : 'trace')}
         <div class="row bar">
           <p role="status" aria-busy={result.loading}>
             <strong>{result.data.more ? `${order.heading} ` : ''}{plural(traces.length, noun)}</strong>

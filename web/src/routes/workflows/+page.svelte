@@ -1,15 +1,15 @@
 <!-- The workflows, and their editor with a dry run. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { api } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import type { WorkflowList } from '$lib/api/types';
-  import Remedy from '$lib/fleet/Remedy.svelte';
-  import RoutingDocuments from '$lib/paging/RoutingDocuments.svelte';
-  import { readable } from '$lib/sites/text';
-  import { Card, Notice, Page, Text } from '$lib/ui';
-  import DryRun from '$lib/workflows/DryRun.svelte';
-  import RunList from '$lib/workflows/RunList.svelte';
+  import { api } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type { WorkflowList } from '#lib/api/types.ts';
+  import Remedy from '#lib/fleet/Remedy.svelte';
+  import RoutingDocuments from '#lib/paging/RoutingDocuments.svelte';
+  import { readable } from '#lib/sites/text.ts';
+  import { Card, Notice, Page, Text } from '#lib/ui/index.ts';
+  import DryRun from '#lib/workflows/DryRun.svelte';
+  import RunList from '#lib/workflows/RunList.svelte';
 
   const openId = $derived(page.url.searchParams.get('id') ?? undefined);
   const active = resource((signal) => api.get<WorkflowList>('/v1/workflows', { signal }), {

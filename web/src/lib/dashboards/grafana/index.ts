@@ -1,6 +1,6 @@
 // Converts a dashboard of Grafana, and reports everything that is skipped or differs.
-import { toApiError } from '$lib/api/error';
-import { parseDuration } from '$lib/time-range';
+import { toApiError } from '#lib/api/error.ts';
+import { parseDuration } from '#lib/time-range.ts';
 import { allowedSize, ROW_HEIGHT, sizeOf } from '../layout';
 import {
   GRID_COLUMNS,
@@ -168,7 +168,7 @@ export function importDashboard(json: string): Imported {
   try {
     parsed = JSON.parse(json);
   } catch (error) {
-    throw new Error(`this is not JSON: ${toApiError(error).message}`);
+    throw new Error(`this is not JSON: ${toApiError(error).message}`, { cause: error });
   }
   const document = at(parsed, 'dashboard') ?? at(parsed, 'spec') ?? parsed;
   if (at(document, 'elements'))

@@ -1,5 +1,5 @@
 // Converts the overrides of a Grafana panel, and reports each property that is left out.
-import { escapeRegex } from '$lib/metrics/promql';
+import { escapeRegex } from '#lib/metrics/promql.ts';
 import { AXES, axisOf, compile, IGNORE_CASE, lookKeysOf, type Look, type Match, type Override } from '../overrides';
 import { isOverTime, OVERRIDES_MAX, type QueryPanel } from '../schema';
 import { COLOR_NAMES, isColor } from '../strokes';

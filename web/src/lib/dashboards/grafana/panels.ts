@@ -1,5 +1,5 @@
 // Converts a panel of Grafana, except for its place and size.
-import { isLogQuery } from '$lib/metrics/loki';
+import { isLogQuery } from '#lib/metrics/loki.ts';
 import { withoutUnusedIds } from '../query-ids';
 import { isOverTime, parsePanel, QUERIES_MAX, REDUCERS, type MetricPanel, type Panel } from '../schema';
 import { convertDisplay } from './display';

@@ -1,16 +1,16 @@
 <!-- Adds and tries a check, or with `id` edits a stored one. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { action } from '$lib/api/resource.svelte';
-  import type { CheckTrial } from '$lib/api/types';
-  import { KIND, STATES, tryCheck } from '$lib/checks/api';
-  import { documentPath } from '$lib/documents/api';
-  import Remedy from '$lib/fleet/Remedy.svelte';
-  import { formatDuration } from '$lib/format';
-  import DocumentForm from '$lib/forms/DocumentForm.svelte';
-  import { href, navigate } from '$lib/nav';
-  import { readable } from '$lib/sites/text';
-  import { Card, ErrorMessage, Notice, Page, Text } from '$lib/ui';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import type { CheckTrial } from '#lib/api/types.ts';
+  import { KIND, STATES, tryCheck } from '#lib/checks/api.ts';
+  import { documentPath } from '#lib/documents/api.ts';
+  import Remedy from '#lib/fleet/Remedy.svelte';
+  import { formatDuration } from '#lib/format.ts';
+  import DocumentForm from '#lib/forms/DocumentForm.svelte';
+  import { href, navigate } from '#lib/nav.ts';
+  import { readable } from '#lib/sites/text.ts';
+  import { Card, ErrorMessage, Notice, Page, Text } from '#lib/ui/index.ts';
 
   const id = $derived(page.url.searchParams.get('id') ?? undefined);
   let trial = $state.raw<{ of: string; result?: CheckTrial }>();
@@ -34,8 +34,8 @@
         {/snippet}
         {#snippet below(text)}
           {#if trial?.of === text && trial.result}
-            {@const { state, site, reason, values } = trial.result}
-            {@const seconds = values.probe_duration_seconds}
+            {const { state, site, reason, values } = $derived(trial.result)}
+            {const seconds = $derived(values.probe_duration_seconds)}
             <Notice tone={STATES[state]?.tone}>
               {#if state !== 'pending'}
                 <strong>

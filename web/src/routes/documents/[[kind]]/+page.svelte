@@ -1,12 +1,12 @@
 <!-- The documents of each kind that the user may read. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import { mayRead, mayWrite } from '$lib/documents/access';
-  import { documentPath, listDocuments, listKinds } from '$lib/documents/api';
-  import { capitalize } from '$lib/format';
-  import { href, navigate } from '$lib/nav';
-  import { Card, Empty, ErrorMessage, Field, Loaded, Page, Status, Time } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { mayRead, mayWrite } from '#lib/documents/access.ts';
+  import { documentPath, listDocuments, listKinds } from '#lib/documents/api.ts';
+  import { capitalize } from '#lib/format.ts';
+  import { href, navigate } from '#lib/nav.ts';
+  import { Card, Empty, ErrorMessage, Field, Loaded, Page, Status, Time } from '#lib/ui/index.ts';
 
   const kinds = resource(listKinds);
   const readable = $derived(kinds.data?.filter(mayRead) ?? []);
@@ -25,8 +25,10 @@
   <ErrorMessage error={kinds.error} retry={kinds.reload} />
   <nav class="row" aria-label="Kinds of document">
     {#each readable as { name } (name)}
-      {@const current = name === kind?.name}
-      <a class="button" class:primary={current} aria-current={current} href={href(documentPath(name))}>{label(name)}</a>
+      {const current = $derived(name === kind?.name)}
+      <a class={['button', { primary: current }]} aria-current={current} href={href(documentPath(name))}>
+        {label(name)}
+      </a>
     {/each}
   </nav>
   {#if kind}

@@ -1,16 +1,16 @@
 <!-- The cardinality report: which metrics and labels make the most series. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import BigNumbers from '$lib/dashboards/BigNumbers.svelte';
-  import { formatBytes, formatNumber } from '$lib/format';
-  import { fetchCardinality } from '$lib/metrics/api';
-  import CountCard from '$lib/metrics/CountCard.svelte';
-  import NoMetrics from '$lib/metrics/NoMetrics.svelte';
-  import { labelName, quote, selectorOf } from '$lib/metrics/promql';
-  import Warnings from '$lib/metrics/Warnings.svelte';
-  import { setParams } from '$lib/nav';
-  import { Card, Icon, Loaded, Page } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import BigNumbers from '#lib/dashboards/BigNumbers.svelte';
+  import { formatBytes, formatNumber } from '#lib/format.ts';
+  import { fetchCardinality } from '#lib/metrics/api.ts';
+  import CountCard from '#lib/metrics/CountCard.svelte';
+  import NoMetrics from '#lib/metrics/NoMetrics.svelte';
+  import { labelName, quote, selectorOf } from '#lib/metrics/promql.ts';
+  import Warnings from '#lib/metrics/Warnings.svelte';
+  import { setParams } from '#lib/nav.ts';
+  import { Card, Icon, Loaded, Page } from '#lib/ui/index.ts';
 
   const LENGTHS = [10, 25, 100];
 
@@ -47,7 +47,7 @@
   </p>
   <Loaded resource={report}>
     {#snippet children({ data, warnings })}
-      {@const total = data.headStats.numSeries}
+      {const total = $derived(data.headStats.numSeries)}
       <Warnings {warnings} />
       {#if total === 0}
         <Card flush><NoMetrics /></Card>

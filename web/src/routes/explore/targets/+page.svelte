@@ -1,19 +1,19 @@
 <!-- The targets that this node scrapes or stands by for, with those that fail first. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import Remedy from '$lib/fleet/Remedy.svelte';
-  import { formatDuration, formatNumber, plural, sentence } from '$lib/format';
-  import FleetButton from '$lib/forms/FleetButton.svelte';
-  import FilterBar from '$lib/incidents/FilterBar.svelte';
-  import FilterField from '$lib/incidents/FilterField.svelte';
-  import Pager from '$lib/incidents/Pager.svelte';
-  import { fetchTargets, hasHappened, type Target } from '$lib/metrics/api';
-  import { labelName, quote, writeSelector } from '$lib/metrics/promql';
-  import { describeLabels } from '$lib/metrics/series';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Card, Empty, Loaded, Page, Status, Table, Time } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import Remedy from '#lib/fleet/Remedy.svelte';
+  import { formatDuration, formatNumber, plural, sentence } from '#lib/format.ts';
+  import FleetButton from '#lib/forms/FleetButton.svelte';
+  import FilterBar from '#lib/incidents/FilterBar.svelte';
+  import FilterField from '#lib/incidents/FilterField.svelte';
+  import Pager from '#lib/incidents/Pager.svelte';
+  import { fetchTargets, hasHappened, type Target } from '#lib/metrics/api.ts';
+  import { labelName, quote, writeSelector } from '#lib/metrics/promql.ts';
+  import { describeLabels } from '#lib/metrics/series.ts';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Empty, Loaded, Page, Status, Table, Time } from '#lib/ui/index.ts';
 
   /** In the order of the list. */
   const STATES = [
@@ -76,8 +76,8 @@
               {#snippet children(shown)}
                 <Table label="Scrape targets" columns={COLUMNS} rows={shown}>
                   {#snippet row(target)}
-                    {@const state = stateOf(target)}
-                    {@const wasScraped = hasHappened(target.lastScrape)}
+                    {const state = $derived(stateOf(target))}
+                    {const wasScraped = $derived(hasHappened(target.lastScrape))}
                     <th scope="row"><a class="link" href={historyHref(target)}>{target.scrapeUrl}</a></th>
                     <td class="job">{target.scrapePool}</td>
                     <td><Status tone={state.tone}>{state.label}</Status></td>

@@ -1,15 +1,15 @@
 <!-- Accepts an invitation or a password reset. Links carry it in the fragment, which no server or proxy sees. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { api } from '$lib/api';
-  import type * as Api from '$lib/api/types';
-  import { action } from '$lib/api/resource.svelte';
-  import AuthPanel from '$lib/auth/AuthPanel.svelte';
-  import NewPassword from '$lib/auth/NewPassword.svelte';
-  import SignInForm from '$lib/auth/SignInForm.svelte';
-  import { href, navigate } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { ErrorMessage, Field, Notice } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import AuthPanel from '#lib/auth/AuthPanel.svelte';
+  import NewPassword from '#lib/auth/NewPassword.svelte';
+  import SignInForm from '#lib/auth/SignInForm.svelte';
+  import { href, navigate } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { ErrorMessage, Field, Notice } from '#lib/ui/index.ts';
   import { tick } from 'svelte';
 
   const linked = $derived(page.url.hash.slice(1));
@@ -32,7 +32,7 @@
 
   async function onsignedin() {
     await session.refresh();
-    await navigate('/', undefined, { replaceState: true });
+    await navigate('/', undefined, { replace: true });
   }
 </script>
 

@@ -1,9 +1,9 @@
 <!-- A page of the manual, with its table of contents. -->
 <script lang="ts">
-  import Markdown from '$lib/manual/Markdown.svelte';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Page } from '$lib/ui';
+  import Markdown from '#lib/manual/Markdown.svelte';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Page } from '#lib/ui/index.ts';
   import { MediaQuery } from 'svelte/reactivity';
 
   let { data } = $props();
@@ -24,7 +24,7 @@
           <details open={isWide.current}>
             <summary>On this page</summary>
             {#each contents as { title, anchor, depth } (anchor)}
-              <a href="#{anchor}" class:nested={depth > 2}>{title}</a>
+              <a href="#{anchor}" class={{ nested: depth > 2 }}>{title}</a>
             {/each}
           </details>
         </nav>

@@ -1,7 +1,7 @@
 // Loads the text before the page is shown, so that the router finds the heading that the address names.
-import { toApiError } from '$lib/api';
-import { readManual } from '$lib/manual/api';
-import { parseArticle } from '$lib/manual/article';
+import { toApiError } from '#lib/api/index.ts';
+import { readManual } from '#lib/manual/api.ts';
+import { parseArticle } from '#lib/manual/article.ts';
 import { error } from '@sveltejs/kit';
 import type { PageLoad } from './$types';
 

@@ -1,16 +1,16 @@
 <!-- How users are reached. Users see their own contacts, and operators those of everybody. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { api } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { href } from '$lib/nav';
-  import { contactsRoute, watchRouting } from '$lib/paging/api';
-  import ContactsForm from '$lib/paging/ContactsForm.svelte';
-  import Problems from '$lib/paging/Problems.svelte';
-  import { session } from '$lib/session.svelte';
-  import SendTest from '$lib/settings/SendTest.svelte';
-  import { Card, Empty, Loaded, Status, Table, Page } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { href } from '#lib/nav.ts';
+  import { contactsRoute, watchRouting } from '#lib/paging/api.ts';
+  import ContactsForm from '#lib/paging/ContactsForm.svelte';
+  import Problems from '#lib/paging/Problems.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import SendTest from '#lib/settings/SendTest.svelte';
+  import { Card, Empty, Loaded, Status, Table, Page } from '#lib/ui/index.ts';
 
   const routing = watchRouting();
   const list = resource((signal) => api.get<Api.ContactList>('/v1/oncall/contacts', { signal }), {

@@ -1,8 +1,8 @@
 <!-- The escalation policies, and their editor with a preview. -->
 <script lang="ts">
-  import RoutingDocuments from '$lib/paging/RoutingDocuments.svelte';
-  import PolicyPreview from '$lib/policies/PolicyPreview.svelte';
-  import { Page } from '$lib/ui';
+  import RoutingDocuments from '#lib/paging/RoutingDocuments.svelte';
+  import PolicyPreview from '#lib/policies/PolicyPreview.svelte';
+  import { Page } from '#lib/ui/index.ts';
 </script>
 
 <Page title="Escalation policies">

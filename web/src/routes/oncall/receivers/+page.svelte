@@ -1,12 +1,12 @@
 <!-- The receivers that all nodes share, and the secrets that they can use on this node. -->
 <script lang="ts">
-  import { href } from '$lib/nav';
-  import { watchRouting } from '$lib/paging/api';
-  import Problems from '$lib/paging/Problems.svelte';
-  import RoutingDocuments from '$lib/paging/RoutingDocuments.svelte';
-  import Secrets from '$lib/secrets/Secrets.svelte';
-  import SendTest from '$lib/settings/SendTest.svelte';
-  import { Page } from '$lib/ui';
+  import { href } from '#lib/nav.ts';
+  import { watchRouting } from '#lib/paging/api.ts';
+  import Problems from '#lib/paging/Problems.svelte';
+  import RoutingDocuments from '#lib/paging/RoutingDocuments.svelte';
+  import Secrets from '#lib/secrets/Secrets.svelte';
+  import SendTest from '#lib/settings/SendTest.svelte';
+  import { Page } from '#lib/ui/index.ts';
 
   const routing = watchRouting();
 </script>

@@ -1,12 +1,12 @@
 <!-- Pages per person, and the time to acknowledge. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { api } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { formatDuration, formatNumber, sentence } from '$lib/format';
-  import { setParams } from '$lib/nav';
-  import { Card, Empty, Field, Loaded, Notice, Table, Page } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { formatDuration, formatNumber, sentence } from '#lib/format.ts';
+  import { setParams } from '#lib/nav.ts';
+  import { Card, Empty, Field, Loaded, Notice, Table, Page } from '#lib/ui/index.ts';
 
   const PERIODS = [
     { value: '-1d', label: 'Last 24 hours' },

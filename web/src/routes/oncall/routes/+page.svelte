@@ -1,10 +1,10 @@
 <!-- The routes that all nodes share, and a test of where an incident would go. -->
 <script lang="ts">
-  import { watchRouting } from '$lib/paging/api';
-  import Problems from '$lib/paging/Problems.svelte';
-  import RoutingDocuments from '$lib/paging/RoutingDocuments.svelte';
-  import RouteTest from '$lib/settings/RouteTest.svelte';
-  import { Card, Page } from '$lib/ui';
+  import { watchRouting } from '#lib/paging/api.ts';
+  import Problems from '#lib/paging/Problems.svelte';
+  import RoutingDocuments from '#lib/paging/RoutingDocuments.svelte';
+  import RouteTest from '#lib/settings/RouteTest.svelte';
+  import { Card, Page } from '#lib/ui/index.ts';
 
   const routing = watchRouting();
 </script>

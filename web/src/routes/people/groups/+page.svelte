@@ -1,11 +1,11 @@
 <!-- People: groups, which give their members a role. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { plural } from '$lib/format';
-  import { watchList, type Group } from '$lib/people/api';
-  import GrantSummary from '$lib/people/GrantSummary.svelte';
-  import GroupDialog from '$lib/people/GroupDialog.svelte';
-  import { Card, confirm, Empty, Icon, Loaded, Page, Table, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { plural } from '#lib/format.ts';
+  import { watchList, type Group } from '#lib/people/api.ts';
+  import GrantSummary from '#lib/people/GrantSummary.svelte';
+  import GroupDialog from '#lib/people/GroupDialog.svelte';
+  import { Card, confirm, Empty, Icon, Loaded, Page, Table, toast } from '#lib/ui/index.ts';
 
   const COLUMNS = ['Group', 'Role', 'Members', 'Single sign-on groups', { label: 'Actions', hidden: true }];
 

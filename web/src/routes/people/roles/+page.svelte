@@ -1,9 +1,9 @@
 <!-- People: what each role allows, and who holds it. -->
 <script lang="ts">
-  import { href } from '$lib/nav';
-  import { watchList, type Grant } from '$lib/people/api';
-  import { hasScope, ROLES } from '$lib/people/grant';
-  import { Card, ErrorMessage, Loaded, Page } from '$lib/ui';
+  import { href } from '#lib/nav.ts';
+  import { watchList, type Grant } from '#lib/people/api.ts';
+  import { hasScope, ROLES } from '#lib/people/grant.ts';
+  import { Card, ErrorMessage, Loaded, Page } from '#lib/ui/index.ts';
 
   const users = watchList('users');
   const groups = watchList('groups');

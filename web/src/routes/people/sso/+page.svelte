@@ -1,16 +1,16 @@
 <!-- People: this node's single sign-on settings, their test, and the groups that they map to. -->
 <script lang="ts">
-  import { absoluteUrl, api } from '$lib/api';
-  import { resource } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { href } from '$lib/nav';
-  import { watchList } from '$lib/people/api';
-  import GrantSummary from '$lib/people/GrantSummary.svelte';
-  import SsoTest, { METHODS, type Method } from '$lib/people/SsoTest.svelte';
-  import { session } from '$lib/session.svelte';
-  import ConfigDialog from '$lib/settings/ConfigDialog.svelte';
-  import { SSO_METHODS } from '$lib/settings/templates';
-  import { Card, Empty, Loaded, Page } from '$lib/ui';
+  import { absoluteUrl, api } from '#lib/api/index.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { href } from '#lib/nav.ts';
+  import { watchList } from '#lib/people/api.ts';
+  import GrantSummary from '#lib/people/GrantSummary.svelte';
+  import SsoTest, { METHODS, type Method } from '#lib/people/SsoTest.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import ConfigDialog from '#lib/settings/ConfigDialog.svelte';
+  import { SSO_METHODS } from '#lib/settings/templates.ts';
+  import { Card, Empty, Loaded, Page } from '#lib/ui/index.ts';
 
   const settings = resource((signal) => api.get<Api.SsoSettings>('/v1/sso/settings', { signal }));
   const groups = watchList('groups');

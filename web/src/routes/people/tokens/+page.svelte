@@ -1,13 +1,13 @@
 <!-- People: the API tokens that programs use. -->
 <script lang="ts">
-  import { api } from '$lib/api';
-  import { href } from '$lib/nav';
-  import { watchList, type Token } from '$lib/people/api';
-  import GrantSummary from '$lib/people/GrantSummary.svelte';
-  import SecretDialog from '$lib/people/SecretDialog.svelte';
-  import TokenDialog from '$lib/people/TokenDialog.svelte';
-  import { session } from '$lib/session.svelte';
-  import { Card, Checkbox, confirm, Empty, Icon, Loaded, Page, Status, Table, Time, toast } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { href } from '#lib/nav.ts';
+  import { watchList, type Token } from '#lib/people/api.ts';
+  import GrantSummary from '#lib/people/GrantSummary.svelte';
+  import SecretDialog from '#lib/people/SecretDialog.svelte';
+  import TokenDialog from '#lib/people/TokenDialog.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { Card, Checkbox, confirm, Empty, Icon, Loaded, Page, Status, Table, Time, toast } from '#lib/ui/index.ts';
 
   const COLUMNS = [
     'Token',

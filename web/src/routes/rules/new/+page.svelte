@@ -1,17 +1,17 @@
 <!-- Creates a rule from the query of a search or a chart (`?q=` and `?language=`), in a form or as YAML. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { toApiError } from '$lib/api';
-  import { action } from '$lib/api/resource.svelte';
-  import { guardUnsaved } from '$lib/documents/unsaved';
-  import { keepOnSignIn, navigate } from '$lib/nav';
-  import { getRule, lintRules, rulePath, storeRules, type Report } from '$lib/rules/api';
-  import { eventsNeeded, onlyGrows } from '$lib/rules/draft';
-  import { openForm, textOf, type Form } from '$lib/rules/form';
-  import { propose } from '$lib/rules/proposal';
-  import RuleDefinition from '$lib/rules/RuleDefinition.svelte';
-  import { session } from '$lib/session.svelte';
-  import { ErrorMessage, Field, Notice, Page, Tabs, Text, toast } from '$lib/ui';
+  import { toApiError } from '#lib/api/index.ts';
+  import { action } from '#lib/api/resource.svelte.ts';
+  import { guardUnsaved } from '#lib/documents/unsaved.ts';
+  import { keepOnSignIn, navigate } from '#lib/nav.ts';
+  import { getRule, lintRules, rulePath, storeRules, type Report } from '#lib/rules/api.ts';
+  import { eventsNeeded, onlyGrows } from '#lib/rules/draft.ts';
+  import { openForm, textOf, type Form } from '#lib/rules/form.ts';
+  import { propose } from '#lib/rules/proposal.ts';
+  import RuleDefinition from '#lib/rules/RuleDefinition.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { ErrorMessage, Field, Notice, Page, Tabs, Text, toast } from '#lib/ui/index.ts';
 
   const SUBJECTS = [
     { id: 'vql', label: 'On logs' },

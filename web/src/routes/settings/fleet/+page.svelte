@@ -1,14 +1,14 @@
 <!-- Settings: sources, scrubbing and retention for groups of nodes, with their trials and rollouts. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { rolloutAppearance, watchFleet } from '$lib/fleet/fleet';
-  import Preview from '$lib/fleet/Preview.svelte';
-  import RetentionDryRun from '$lib/fleet/RetentionDryRun.svelte';
-  import Rollout from '$lib/fleet/Rollout.svelte';
-  import { fleetTemplate } from '$lib/fleet/templates';
-  import RoutingDocuments from '$lib/paging/RoutingDocuments.svelte';
-  import { session } from '$lib/session.svelte';
-  import { ErrorMessage, Page, Status } from '$lib/ui';
+  import { rolloutAppearance, watchFleet } from '#lib/fleet/fleet.ts';
+  import Preview from '#lib/fleet/Preview.svelte';
+  import RetentionDryRun from '#lib/fleet/RetentionDryRun.svelte';
+  import Rollout from '#lib/fleet/Rollout.svelte';
+  import { fleetTemplate } from '#lib/fleet/templates.ts';
+  import RoutingDocuments from '#lib/paging/RoutingDocuments.svelte';
+  import { session } from '#lib/session.svelte.ts';
+  import { ErrorMessage, Page, Status } from '#lib/ui/index.ts';
 
   const fleet = watchFleet();
   const nodes = $derived(fleet.data?.nodes ?? []);
@@ -30,14 +30,14 @@
       new version first, and a version that fails there is rolled back. A node's own <code>vigil.yaml</code> overrides it.
     {/snippet}
     {#snippet test({ id })}
-      {@const rollout = rolloutOf(id)}
+      {const rollout = $derived(rolloutOf(id))}
       {#if rollout}
-        {@const { tone, label } = rolloutAppearance(rollout.state)}
+        {const { tone, label } = $derived(rolloutAppearance(rollout.state))}
         <Status {tone}>{label}</Status>
       {:else}–{/if}
     {/snippet}
     {#snippet above()}
-      {@const rollout = rolloutOf(openId)}
+      {const rollout = $derived(rolloutOf(openId))}
       {#if rollout}<Rollout {rollout} {nodes} onchange={fleet.reload} />{/if}
     {/snippet}
     {#snippet below(text)}

@@ -1,13 +1,13 @@
 <!-- Settings: what is masked before events are stored. -->
 <script lang="ts">
-  import { FLEET_PAGE } from '$lib/fleet/fleet';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import ConfigProblem from '$lib/settings/ConfigProblem.svelte';
-  import ScrubTest from '$lib/settings/ScrubTest.svelte';
-  import { configFile, watchStatus } from '$lib/settings/status';
-  import { SCRUBBING_EXAMPLE } from '$lib/settings/templates';
-  import { Card, CodeBlock, Loaded, Page } from '$lib/ui';
+  import { FLEET_PAGE } from '#lib/fleet/fleet.ts';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import ConfigProblem from '#lib/settings/ConfigProblem.svelte';
+  import ScrubTest from '#lib/settings/ScrubTest.svelte';
+  import { configFile, watchStatus } from '#lib/settings/status.ts';
+  import { SCRUBBING_EXAMPLE } from '#lib/settings/templates.ts';
+  import { Card, CodeBlock, Loaded, Page } from '#lib/ui/index.ts';
 
   const status = watchStatus();
 </script>

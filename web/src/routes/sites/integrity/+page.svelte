@@ -1,12 +1,12 @@
 <!-- Integrity: checkpoints, signed logs, verification, proofs and the audit trail. -->
 <script lang="ts">
-  import { session } from '$lib/session.svelte';
-  import AuditTrail from '$lib/sites/AuditTrail.svelte';
-  import Chains from '$lib/sites/Chains.svelte';
-  import Checkpoints from '$lib/sites/Checkpoints.svelte';
-  import Proof from '$lib/sites/Proof.svelte';
-  import Verification from '$lib/sites/Verification.svelte';
-  import { Page } from '$lib/ui';
+  import { session } from '#lib/session.svelte.ts';
+  import AuditTrail from '#lib/sites/AuditTrail.svelte';
+  import Chains from '#lib/sites/Chains.svelte';
+  import Checkpoints from '#lib/sites/Checkpoints.svelte';
+  import Proof from '#lib/sites/Proof.svelte';
+  import Verification from '#lib/sites/Verification.svelte';
+  import { Page } from '#lib/ui/index.ts';
 </script>
 
 <Page title="Integrity">

@@ -1,11 +1,11 @@
 <!-- Storage: retention, disk use, redundancy and the archive of this node. -->
 <script lang="ts">
-  import { session } from '$lib/session.svelte';
-  import Archive from '$lib/sites/Archive.svelte';
-  import Copies from '$lib/sites/Copies.svelte';
-  import Disk from '$lib/sites/Disk.svelte';
-  import Retention from '$lib/sites/Retention.svelte';
-  import { Page } from '$lib/ui';
+  import { session } from '#lib/session.svelte.ts';
+  import Archive from '#lib/sites/Archive.svelte';
+  import Copies from '#lib/sites/Copies.svelte';
+  import Disk from '#lib/sites/Disk.svelte';
+  import Retention from '#lib/sites/Retention.svelte';
+  import { Page } from '#lib/ui/index.ts';
 </script>
 
 <Page title="Storage">

@@ -1,10 +1,10 @@
 <!-- One trace. Keyed by ID, so that a link to another trace starts afresh. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { href } from '$lib/nav';
-  import { parseTraceId } from '$lib/traces/id';
-  import TracePage from '$lib/traces/TracePage.svelte';
-  import { Empty, Page } from '$lib/ui';
+  import { href } from '#lib/nav.ts';
+  import { parseTraceId } from '#lib/traces/id.ts';
+  import TracePage from '#lib/traces/TracePage.svelte';
+  import { Empty, Page } from '#lib/ui/index.ts';
 
   const traceId = $derived(parseTraceId(page.params.id ?? ''));
 </script>

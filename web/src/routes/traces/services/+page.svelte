@@ -1,20 +1,20 @@
 <!-- The service map, and the rate, errors and duration of services, operations and calls. Its state is the URL. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import Toolbar from '$lib/dashboards/Toolbar.svelte';
-  import { createView, delayRefresh } from '$lib/dashboards/view.svelte';
-  import { servicePath } from '$lib/entities/paths';
-  import { href, setParams } from '$lib/nav';
-  import { truncate } from '$lib/search/row';
-  import { fetchServiceMap, type Requests } from '$lib/traces/api';
-  import { rateFormat } from '$lib/traces/format';
-  import Gaps from '$lib/traces/Gaps.svelte';
-  import NoTraces from '$lib/traces/NoTraces.svelte';
-  import { callRows, operationRows, serviceRows } from '$lib/traces/request-rows';
-  import RequestTable from '$lib/traces/RequestTable.svelte';
-  import ServiceGraph from '$lib/traces/ServiceGraph.svelte';
-  import { Card, Empty, Icon, Loaded, Page, Tabs, Text } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import Toolbar from '#lib/dashboards/Toolbar.svelte';
+  import { createView, delayRefresh } from '#lib/dashboards/view.svelte.ts';
+  import { servicePath } from '#lib/entities/paths.ts';
+  import { href, setParams } from '#lib/nav.ts';
+  import { truncate } from '#lib/search/row.ts';
+  import { fetchServiceMap, type Requests } from '#lib/traces/api.ts';
+  import { rateFormat } from '#lib/traces/format.ts';
+  import Gaps from '#lib/traces/Gaps.svelte';
+  import NoTraces from '#lib/traces/NoTraces.svelte';
+  import { callRows, operationRows, serviceRows } from '#lib/traces/request-rows.ts';
+  import RequestTable from '#lib/traces/RequestTable.svelte';
+  import ServiceGraph from '#lib/traces/ServiceGraph.svelte';
+  import { Card, Empty, Icon, Loaded, Page, Tabs, Text } from '#lib/ui/index.ts';
 
   const TABLES = [
     { id: 'services', label: 'Services', titles: ['Service'], rowsOf: serviceRows },
@@ -50,8 +50,8 @@
   <Loaded resource={result}>
     {#if map}<Gaps answer={map} />{/if}
     {#if map?.services.length}
-      {@const seconds = (Date.parse(map.to) - Date.parse(map.from)) / 1000}
-      {@const formatRate = rateFormat(Math.max(...map.services.map(({ calls }) => calls)), seconds)}
+      {const seconds = $derived((Date.parse(map.to) - Date.parse(map.from)) / 1000)}
+      {const formatRate = $derived(rateFormat(Math.max(...map.services.map(({ calls }) => calls)), seconds))}
       <Card flush><ServiceGraph {map} {chosen} {formatRate} onchoose={choose} /></Card>
       <Card flush>
         <div class="row bar" aria-busy={result.loading}>

@@ -1,11 +1,11 @@
 <!-- The history of runs, or the run that the URL parameter `id` names. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { capitalize } from '$lib/format';
-  import { setParams } from '$lib/nav';
-  import { Card, Field, Page } from '$lib/ui';
-  import RunDetails from '$lib/workflows/RunDetails.svelte';
-  import RunList from '$lib/workflows/RunList.svelte';
+  import { capitalize } from '#lib/format.ts';
+  import { setParams } from '#lib/nav.ts';
+  import { Card, Field, Page } from '#lib/ui/index.ts';
+  import RunDetails from '#lib/workflows/RunDetails.svelte';
+  import RunList from '#lib/workflows/RunList.svelte';
 
   const STATES = ['', 'asking', 'running', 'succeeded', 'partial', 'failed', 'declined', 'cancelled'];
   const options = STATES.map((value) => ({ value, label: capitalize(value || 'all') }));

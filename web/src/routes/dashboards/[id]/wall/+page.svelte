@@ -1,15 +1,15 @@
 <!-- A dashboard on a wall display. With `#token=…` it needs no session. It follows edits, and outlasts outages. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { useToken } from '$lib/api/client';
-  import { resource } from '$lib/api/resource.svelte';
-  import { builtinFor } from '$lib/dashboards/builtin';
-  import { parseDashboard } from '$lib/dashboards/schema';
-  import { listDashboards, loadDashboard } from '$lib/dashboards/store';
-  import Viewer from '$lib/dashboards/Viewer.svelte';
-  import { href } from '$lib/nav';
-  import { session } from '$lib/session.svelte';
-  import { Empty, ErrorMessage, Page, toast } from '$lib/ui';
+  import { useToken } from '#lib/api/client.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { builtinFor } from '#lib/dashboards/builtin.ts';
+  import { parseDashboard } from '#lib/dashboards/schema.ts';
+  import { listDashboards, loadDashboard } from '#lib/dashboards/store.ts';
+  import Viewer from '#lib/dashboards/Viewer.svelte';
+  import { href } from '#lib/nav.ts';
+  import { session } from '#lib/session.svelte.ts';
+  import { Empty, ErrorMessage, Page, toast } from '#lib/ui/index.ts';
 
   const RELOAD_MS = 30_000;
 

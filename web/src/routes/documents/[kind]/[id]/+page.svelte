@@ -1,10 +1,10 @@
 <!-- One document of any kind. Keyed, so that unsaved text never carries over to another document. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { resource } from '$lib/api/resource.svelte';
-  import { listKinds } from '$lib/documents/api';
-  import DocumentEditor from '$lib/documents/DocumentEditor.svelte';
-  import { Empty, Loaded, Page } from '$lib/ui';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import { listKinds } from '#lib/documents/api.ts';
+  import DocumentEditor from '#lib/documents/DocumentEditor.svelte';
+  import { Empty, Loaded, Page } from '#lib/ui/index.ts';
 
   const kinds = resource(listKinds);
   const id = $derived(page.params.id ?? '');

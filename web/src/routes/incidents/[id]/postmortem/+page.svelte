@@ -1,12 +1,12 @@
 <!-- The draft of a postmortem, made from an incident's timeline. -->
 <script lang="ts">
   import { page } from '$app/state';
-  import { api } from '$lib/api';
-  import { saveFile } from '$lib/api/download';
-  import { resource } from '$lib/api/resource.svelte';
-  import type * as Api from '$lib/api/types';
-  import { href } from '$lib/nav';
-  import { CodeBlock, Loaded, Page } from '$lib/ui';
+  import { api } from '#lib/api/index.ts';
+  import { saveFile } from '#lib/api/download.ts';
+  import { resource } from '#lib/api/resource.svelte.ts';
+  import type * as Api from '#lib/api/types.ts';
+  import { href } from '#lib/nav.ts';
+  import { CodeBlock, Loaded, Page } from '#lib/ui/index.ts';
 
   const id = $derived(page.params.id ?? '');
   const path = $derived(`/incidents/${encodeURIComponent(id)}`);

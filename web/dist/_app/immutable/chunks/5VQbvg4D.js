@@ -1,0 +1,1 @@
+import{Tt as e,hr as t}from"./mhy64jdT.js";var n=n=>e(async e=>(await t.get(`/v1/${n}`,{signal:e}))[n],{live:[`accounts`]});export{n as t};

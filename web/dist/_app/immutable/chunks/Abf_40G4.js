@@ -1,0 +1,1 @@
+import{$r as e,Ci as t,Li as n,Wi as r,Zi as i,bi as a,ki as o}from"./mhy64jdT.js";var s=t(`<svg aria-hidden="true" class="svelte-18e0fb1"><rect height="6" rx="3"></rect></svg>`);function c(t,c){let l=i(()=>c.max>0?Math.min(100,100*c.value/c.max):0);var u=s(),d=r(u);n(()=>e(d,`width`,`${o(l)??``}%`)),a(t,u)}export{c as t};

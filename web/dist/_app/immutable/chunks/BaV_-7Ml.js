@@ -1,1 +1,0 @@
-import{Ei as e,Ji as t,Ki as n,Oi as r,Ti as i,Vi as a,Wi as o,Yi as s,gi as c,la as l,yi as u,zi as d}from"./Bp0PAvBL.js";var f=r(`<div class="stack panel svelte-1d2xuhy"><h1> </h1> <!></div>`);function p(r,p){var m=f();c(`1d2xuhy`,e=>{d(()=>{o.title=`${p.title??``} · Vigil`})});var h=n(m),g=t(h,!0),_=s(h,2);u(_,()=>p.children),l(m),a(()=>i(g,p.title)),e(r,m)}export{p as t};

@@ -1,1 +1,0 @@
-import{Ei as e,Ii as t,Ji as n,Vi as r,ki as i,oi as a,ta as o}from"./Bp0PAvBL.js";var s=i(`<svg aria-hidden="true" class="svelte-18e0fb1"><rect height="6" rx="3"></rect></svg>`);function c(i,c){let l=o(()=>c.max>0?Math.min(100,100*c.value/c.max):0);var u=s(),d=n(u);r(()=>a(d,`width`,`${t(l)??``}%`)),e(i,u)}export{c as t};

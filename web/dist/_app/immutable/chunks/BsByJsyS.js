@@ -1,1 +1,0 @@
-import{r as e,t}from"./Cdark-LO.js";import{W as n,q as r}from"./Bp0PAvBL.js";function i(i={from:`-1h`}){return{placeholder:`level:error timeout | stats count() by host`,tokenize:n,positionAt:e,suggest:t(i),continues:({kind:e})=>e!==`value`&&e!==`column`,check:r}}export{i as t};

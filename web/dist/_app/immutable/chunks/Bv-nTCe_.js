@@ -1,0 +1,1 @@
+import{$i as e,Bn as t,Li as n,Ti as r,Ui as i,_i as a,bi as o,ea as s,fn as c,ra as l,xi as u,yi as d}from"./mhy64jdT.js";function f(f,p){s(p,!0);var m=u(),h=i(m),g=e=>{c(e,{tone:`warn`,children:(e,i)=>{l();var a=r();n(e=>d(a,e),[()=>t(p.status.settings_problem)]),o(e,a)},$$slots:{default:!0}})};a(h,e=>{p.status.settings_problem&&e(g)}),o(f,m),e()}export{f as t};

@@ -1,0 +1,1 @@
+import{Bn as e,Ln as t,Pn as n,zn as r}from"./mhy64jdT.js";var i=86400;function a(e){return e%(365*i)==0?r(e/(365*i),`year`):e%i===0?r(e/i,`day`):n(e*1e3)}function o(n){let r=[...new Set(n.split(`; `))].join(`; `);return e(t(r).replace(/`([^`]*)`/g,`“$1”`))}var s=e=>e.slice(0,12),c=e=>e.split(`.`).map(e=>e.slice(0,6)).join(`.`);export{c as i,o as n,s as r,a as t};

@@ -1,1 +1,0 @@
-import{Tt as e,_r as t}from"./Bp0PAvBL.js";var n=2e3,r=()=>e(e=>t.get(`/v1/status`,{signal:e}),{everyMs:n}),i=e=>e.config_file??`a new file vigil.yaml in the directory where the node was started`;export{i as n,r,n as t};

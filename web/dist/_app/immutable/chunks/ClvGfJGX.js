@@ -1,1 +1,0 @@
-import{Tt as e,_r as t,cr as n}from"./Bp0PAvBL.js";import{t as r}from"./CCFPR8c8.js";var i=e=>`/v1/oncall/contacts/${encodeURIComponent(e)}`,a=()=>e(async e=>n.can(`operateAll`)?t.get(`/v1/oncall/routing`,{signal:e}):null,{live:[`documents`],everyMs:r});export{a as n,i as t};

@@ -1,1 +1,0 @@
-import{Tt as e,_r as t}from"./Bp0PAvBL.js";var n=n=>e(async e=>(await t.get(`/v1/${n}`,{signal:e}))[n],{live:[`accounts`]});export{n as t};

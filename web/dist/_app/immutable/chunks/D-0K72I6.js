@@ -1,1 +1,0 @@
-import{Bn as e,Ci as t,Di as n,Ei as r,Ti as i,Vi as a,aa as o,ca as s,fn as c,ia as l,ji as u,qi as d}from"./Bp0PAvBL.js";function f(f,p){o(p,!0);var m=n(),h=d(m),g=t=>{c(t,{tone:`warn`,children:(t,n)=>{s();var o=u();a(e=>i(o,e),[()=>e(p.status.settings_problem)]),r(t,o)},$$slots:{default:!0}})};t(h,e=>{p.status.settings_problem&&e(g)}),r(f,m),l()}export{f as t};

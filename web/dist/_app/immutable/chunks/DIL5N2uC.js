@@ -1,0 +1,1 @@
+import{Tt as e,hr as t}from"./mhy64jdT.js";var n=2e3,r=()=>e(e=>t.get(`/v1/status`,{signal:e}),{everyMs:n}),i=e=>e.config_file??`a new file vigil.yaml in the directory where the node was started`;export{i as n,r,n as t};

@@ -1,1 +1,0 @@
-import{cr as e}from"./Bp0PAvBL.js";function t(t,{personal:n}){return!(n?!e.user:!e.can(`readAll`))&&e.can(t===`admin`?`admin`:t===`reader`?`read`:`operateAll`)}var n=e=>t(e.readers,e),r=e=>t(e.writers,e);export{r as n,n as t};

@@ -1,0 +1,1 @@
+export{Br as load_css,Lr as start}from"./mhy64jdT.js";

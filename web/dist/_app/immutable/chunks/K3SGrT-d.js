@@ -1,0 +1,1 @@
+import{Bi as e,Fi as t,Gi as n,Hi as r,Li as i,Si as a,Wi as o,bi as s,fi as c,ia as l,li as u,yi as d}from"./mhy64jdT.js";var f=a(`<div class="stack panel svelte-1d2xuhy"><h1> </h1> <!></div>`);function p(a,p){var m=f();u(`1d2xuhy`,n=>{t(()=>{e.title=`${p.title??``} · Vigil`})});var h=r(m),g=o(h,!0),_=n(h,2);c(_,()=>p.children),l(m),i(()=>d(g,p.title)),s(a,m)}export{p as t};

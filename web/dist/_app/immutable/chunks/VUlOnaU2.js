@@ -1,0 +1,1 @@
+import{r,t}from"./DX30fN4I.js";import{W as n,q as e}from"./mhy64jdT.js";function i(i={from:`-1h`}){return{placeholder:`level:error timeout | stats count() by host`,tokenize:n,positionAt:r,suggest:t(i),continues:({kind:r})=>r!==`value`&&r!==`column`,check:e}}export{i as t};

@@ -1,0 +1,1 @@
+import{$n as e}from"./mhy64jdT.js";import{t}from"./D-gtdnAz.js";var n=/\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/gi,r=new e,i=new Set;function a(e){return i.has(e)||(i.add(e),t(e).then(({title:t})=>r.set(e,t),()=>i.delete(e))),r.get(e)||e}var o=e=>/^rule\s*[=!]/.test(e)?e.replace(n,a):e;export{o as t};

@@ -1,0 +1,1 @@
+import{or as e}from"./mhy64jdT.js";function t(t,{personal:n}){return!(n?!e.user:!e.can(`readAll`))&&e.can(t===`admin`?`admin`:t===`reader`?`read`:`operateAll`)}var n=e=>t(e.readers,e),r=e=>t(e.writers,e);export{r as n,n as t};

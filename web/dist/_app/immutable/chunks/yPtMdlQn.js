@@ -1,0 +1,1 @@
+import{Tt as e,hr as r,or as n}from"./mhy64jdT.js";import{t}from"./DIL5N2uC.js";var i=e=>`/v1/oncall/contacts/${encodeURIComponent(e)}`,a=()=>e(async e=>n.can(`operateAll`)?r.get(`/v1/oncall/routing`,{signal:e}):null,{live:[`documents`],everyMs:t});export{a as n,i as t};

@@ -1,0 +1,1 @@
+export{r as payload,i as set_payload}from"../chunks/CIkEIPIH.js";

@@ -1,1 +1,0 @@
-export{Gr as load_css,Wr as start}from"../chunks/Bp0PAvBL.js";

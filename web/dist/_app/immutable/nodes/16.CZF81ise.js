@@ -1,0 +1,1 @@
+import"../chunks/mhy64jdT.js";import{t}from"../chunks/By0wxyIe.js";function e(e){t(e,{kind:`host`})}export{e as component};

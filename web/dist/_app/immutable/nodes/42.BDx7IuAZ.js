@@ -1,1 +1,0 @@
-import"../chunks/Bp0PAvBL.js";import{t as e}from"../chunks/qAP-jqOb.js";function t(t){e(t,{kind:`service`})}export{t as component};

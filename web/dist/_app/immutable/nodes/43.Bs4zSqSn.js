@@ -1,0 +1,1 @@
+import{$i as e,Ui as l,Zi as n,bi as r,ea as i,gi as a,ki as o,xi as s,zr as c}from"../chunks/mhy64jdT.js";import{t}from"../chunks/yJfoqjEG.js";function u(u,d){i(d,!0);let f=n(()=>c.url.searchParams.get(`name`)??c.params.name??``);var p=s(),m=l(p);a(m,()=>o(f),e=>{t(e,{kind:`service`,get name(){return o(f)}})}),r(u,p),e()}export{u as component};

@@ -1,1 +1,0 @@
-import{Di as e,Ei as t,Ii as n,Si as r,aa as i,ar as a,ia as o,qi as s,ta as c}from"../chunks/Bp0PAvBL.js";import{t as l}from"../chunks/DNp-RMxB.js";function u(u,d){i(d,!0);let f=c(()=>a.url.searchParams.get(`name`)??a.params.name??``);var p=e(),m=s(p);r(m,()=>n(f),e=>{l(e,{kind:`service`,get name(){return n(f)}})}),t(u,p),o()}export{u as component};
