@@ -39,22 +39,22 @@ use_model_runner() {
 }
 
 have_node() {
-    command -v npm >/dev/null && node -e '
-        const [major, minor] = process.versions.node.split(".").map(Number);
-        process.exit(major > 20 || (major === 20 && minor >= 19) ? 0 : 1);'
+    command -v npm >/dev/null && node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)'
 }
 
-# Puts Node.js and npm on the PATH.
+# Puts Node.js and npm on the PATH. Debian's are too old, so missing ones come from conda-forge. Scripts take turns.
 use_nodejs() {
     local prefix
-    # Debian 13 has a Node.js that is new enough; Debian 12 has not.
-    have_node || "$here/setup"
     if ! have_node && command -v micromamba >/dev/null; then
-        prefix="$(cache_directory)/node-20"
-        [ -x "$prefix/bin/node" ] || micromamba create -q -y -p "$prefix" -c conda-forge 'nodejs>=20.19,<21' >&2
+        prefix="$(cache_directory)/node-26"
+        mkdir -p "$(dirname "$prefix")"
+        (
+            if command -v flock >/dev/null; then flock 9; fi
+            [ -x "$prefix/bin/node" ] || micromamba create -q -y -p "$prefix" -c conda-forge 'nodejs>=26,<27' >&2
+        ) 9>"$prefix.lock" || fail "could not fetch Node.js 26 from conda-forge; install it, with npm, and run this again"
         PATH="$prefix/bin:$PATH"
     fi
-    have_node || fail "Node.js 20.19 or newer is needed, with npm"
+    have_node || fail "Node.js 26 or newer is needed, with npm: install it from nodejs.org, or install micromamba, with which this script fetches it"
 }
 
 # Installs the tools of the Python SDK into $cache, with their programs in $bin. $pinned says whether the linters fit.

@@ -43,6 +43,9 @@ jobs:
           # The earlier releases are built from the history.
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -73,6 +76,9 @@ jobs:
       - uses: actions/setup-python@v5
         with:
           python-version: "3.11"
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       # For the S3 server of the tests.
       - uses: mamba-org/setup-micromamba@v2
         with:
@@ -115,6 +121,9 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - name: Cargo.lock
         run: cargo install --locked cargo-deny && cargo deny --locked check advisories
       - name: web/package-lock.json
