@@ -70,6 +70,7 @@ pub(super) struct Model {
     pub(super) whole_since: Seconds,
     /// When the last one began that found the cluster settled.
     disturbed_since: Seconds,
+    earlier_disturbances: Vec<Range<Seconds>>,
 }
 
 impl Model {
@@ -90,6 +91,7 @@ impl Model {
             logs_expired_until: NEVER,
             whole_since: NEVER,
             disturbed_since: NEVER,
+            earlier_disturbances: Vec::new(),
         }
     }
 
@@ -123,6 +125,7 @@ impl Model {
 
     pub(super) fn note_cluster(&mut self, is_whole: bool, now: Seconds) {
         if !is_whole && self.is_settled(now) {
+            self.earlier_disturbances.push(self.disturbed_since..self.whole_since);
             self.disturbed_since = now;
         }
         self.whole_since = if is_whole { self.whole_since.min(now) } else { -NEVER };
@@ -225,7 +228,8 @@ impl Model {
     /// Whether events from the time of a partition or an outage must still have an incident afterwards. Their member
     /// applies the rules that it has missed to its last minutes.
     fn outlasts_disturbance(&self, kind: Kind, batch: &Batch) -> bool {
-        let is_caught_up = self.last_choice(kind) + MINUTE < self.disturbed_since
+        let earlier = self.earlier_disturbances.iter().find(|span| span.contains(&batch.arrived));
+        let is_caught_up = self.last_choice(kind) + MINUTE < earlier.map_or(self.disturbed_since, |span| span.start)
             || (batch.arrived >= self.last_choice(kind)
                 && batch.arrived + Routing::PAGE_WITHIN > self.whole_since + MINUTE);
         !kind.ends_by_itself() && batch.arrived == batch.at && is_caught_up

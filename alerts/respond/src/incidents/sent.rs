@@ -35,7 +35,13 @@ impl Incidents {
             }
             _ => None,
         });
-        self.with_end_of_thread(notices.max()?, now)
+        let best_informed = notices.clone().max()?;
+        // A side of a partition that knew less may have closed the thread afterwards, and the receiver goes by that.
+        let closes_it = |other: &LastNotified| {
+            other.status == Status::Resolved && other.thread == best_informed.thread && other.at > best_informed.at
+        };
+        let closing = notices.filter(closes_it).max().filter(|_| best_informed.status == Status::Firing);
+        self.with_end_of_thread(closing.unwrap_or(best_informed), now)
     }
 
     fn with_end_of_thread(&self, last: LastNotified, now: Timestamp) -> Option<LastNotified> {

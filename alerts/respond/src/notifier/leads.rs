@@ -14,6 +14,7 @@ use crate::incidents::{Incident, LastNotified, State};
 use crate::limits::recent_since;
 use crate::notice::Status;
 use crate::settings::{Destination, Settings};
+use crate::silence::silencing;
 
 /// Milliseconds for which a receiver that has long failed is tried each time.
 const LATER_TRIES_FOR: i64 = 5 * 60_000;
@@ -190,7 +191,12 @@ impl Notifier {
             return lead.refine(NotificationKind::First, &self.settings, now);
         }
         let detected_until = self.registrar.facts.progress.as_ref().map_or(now, |progress| progress.until.min(now));
+        // An acknowledgement hides that an incident is silenced too.
+        let is_silenced = || silencing(&self.incidents.silences().active(now), &incident.case).is_some();
         let kind = match notification_kind(incident, last, lead.suppression.clone(), detected_until) {
+            NotificationKind::First if incident.state != State::Open && is_silenced() => {
+                NotificationKind::Nothing(Suppression::State)
+            }
             NotificationKind::Resolved if self.registrar.is_undecided(incident.id) => {
                 NotificationKind::Nothing(Suppression::Undecided)
             }

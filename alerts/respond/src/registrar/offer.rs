@@ -82,6 +82,13 @@ impl Offer {
         arrived.map_or(self.episode().due, |arrived| arrived.max(self.episode().due))
     }
 
+    /// Like [`Offer::arrived`], without stragglers from long before its latest evidence.
+    pub(super) fn recent_events_arrived(&self) -> Timestamp {
+        const UNMEASURED_DELAY_MS: i64 = 15_000;
+        let by = |delay: i64| self.episode().due.plus_millis(delay.saturating_add(UNMEASURED_DELAY_MS));
+        self.delay().map_or(Timestamp::MAX, by).min(self.arrived())
+    }
+
     /// Whether all its evidence had arrived before its rule was last edited. An edit opens no incidents about the past.
     pub(super) fn precedes_rule(&self, facts: &Facts) -> bool {
         facts.rule_of(&self.proposal.case).is_some_and(|rule| self.arrived() < rule.activated)
