@@ -19,6 +19,9 @@ use vigil_model::Timestamp;
 pub use self::missing_data::{Footing, Gap, Lack, Shortage};
 pub use self::timing::Timing;
 
+/// The last windows of an episode that say how late its events come. An agent may send several windows at once.
+pub const DELAY_WINDOWS: u32 = 16;
+
 /// What a source observes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Condition {

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use vigil_lifecycle::DELAY_WINDOWS;
 use vigil_model::GroupKey;
 
 use super::Partial;
@@ -15,8 +16,6 @@ use crate::{Example, Provenance};
 
 /// Seconds within which an event counts as punctual. No rule has a shorter grace period.
 const PUNCTUAL_S: u32 = 15;
-/// The last windows of an episode that say how late its events come. An agent may send several windows at once.
-const RECENT_WINDOWS: i64 = 16;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Arrivals {
@@ -89,7 +88,7 @@ impl Arrivals {
         let later = || self.senders.iter().filter(|sender| sender.last > seen_until);
         let names_host = |sender: &&Sender| sender.example.host != GroupKey::default();
         let of_its_hosts = later().filter(names_host).filter(|sender| sender.has_events_in(&(first..=last)));
-        let recent = first.max(last.saturating_sub(RECENT_WINDOWS))..=last;
+        let recent = first.max(last.saturating_sub(DELAY_WINDOWS.into()))..=last;
         let delay_s = self.delays.range(recent).map(|(_, delay_s)| *delay_s).max().unwrap_or(0);
         Provenance {
             examples: current.map(|sender| sender.example).collect(),

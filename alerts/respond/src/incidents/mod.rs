@@ -257,7 +257,7 @@ impl Incidents {
     }
 
     /// Returns the actions on an incident, under any of its ids, in order.
-    fn about(&self, names: &[IncidentId]) -> impl Iterator<Item = &Arc<Recorded>> + Clone {
+    fn about(&self, names: &[IncidentId]) -> impl Iterator<Item = &Arc<Recorded>> {
         let mut places: Vec<&ActionKey> =
             names.iter().filter_map(|name| self.by_incident.get(name)).flatten().collect();
         if names.len() > 1 {

@@ -35,13 +35,7 @@ impl Incidents {
             }
             _ => None,
         });
-        let best_informed = notices.clone().max()?;
-        // A side of a partition that knew less may have closed the thread afterwards, and the receiver goes by that.
-        let closes_it = |other: &LastNotified| {
-            other.status == Status::Resolved && other.thread == best_informed.thread && other.at > best_informed.at
-        };
-        let closing = notices.filter(closes_it).max().filter(|_| best_informed.status == Status::Firing);
-        self.with_end_of_thread(closing.unwrap_or(best_informed), now)
+        self.with_end_of_thread(notices.max()?, now)
     }
 
     fn with_end_of_thread(&self, last: LastNotified, now: Timestamp) -> Option<LastNotified> {
@@ -64,6 +58,11 @@ impl Incidents {
         let mut open: Vec<_> = open.filter_map(with_last).collect();
         open.sort_by_key(|(last, _)| *last);
         open
+    }
+
+    /// Like [`Incidents::is_closed`], for the channel that has carried the thread's last notification.
+    pub(crate) fn has_ended(&self, thread: NoticeId, now: Timestamp) -> bool {
+        self.sent_in(&thread).next_back().is_some_and(|(_, last)| self.is_closed(thread, &last.via, now))
     }
 
     /// Whether the last that a channel has heard in a thread is its resolution.

@@ -193,7 +193,11 @@ impl Notifier {
         let detected_until = self.registrar.facts.progress.as_ref().map_or(now, |progress| progress.until.min(now));
         // An acknowledgement hides that an incident is silenced too.
         let is_silenced = || silencing(&self.incidents.silences().active(now), &incident.case).is_some();
+        // A side of a partition that knew less may have closed the thread since, and the receiver goes by that.
+        let is_closed_wrongly =
+            last.is_some_and(|last| last.status == Status::Firing && self.incidents.has_ended(last.thread, now));
         let kind = match notification_kind(incident, last, lead.suppression.clone(), detected_until) {
+            NotificationKind::Repeat if is_closed_wrongly => NotificationKind::First,
             NotificationKind::First if incident.state != State::Open && is_silenced() => {
                 NotificationKind::Nothing(Suppression::State)
             }
@@ -204,8 +208,8 @@ impl Notifier {
         };
         // An escalation that has started anew pages everybody in their turn.
         let goes_on = |last: LastNotified| incident.state != State::Open || self.steps.of(incident).began_by(last.at);
-        let corrects_resolution =
-            kind == NotificationKind::First && has_relapsed_since(incident, last) && last.is_some_and(goes_on);
+        let has_heard_of_end = is_closed_wrongly || has_relapsed_since(incident, last);
+        let corrects_resolution = kind == NotificationKind::First && has_heard_of_end && last.is_some_and(goes_on);
         match lead.refine(kind, &self.settings, now) {
             NotificationKind::Nothing(Suppression::Paged) if corrects_resolution => NotificationKind::First,
             NotificationKind::First | NotificationKind::Page(_)

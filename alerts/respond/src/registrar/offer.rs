@@ -1,5 +1,6 @@
 //! A proposal that the registrar holds, with what it has found out about it.
 
+use vigil_lifecycle::DELAY_WINDOWS;
 use vigil_model::{Episode, IncidentId, Timestamp};
 
 use super::inputs::{Proposal, Retest, Source};
@@ -82,11 +83,15 @@ impl Offer {
         arrived.map_or(self.episode().due, |arrived| arrived.max(self.episode().due))
     }
 
-    /// Like [`Offer::arrived`], without stragglers from long before its latest evidence.
-    pub(super) fn recent_events_arrived(&self) -> Timestamp {
+    /// Like [`Offer::arrived`], without stragglers that were certainly too late for a page.
+    pub(super) fn arrived_in_time(&self, facts: &Facts, settings: &Settings) -> Timestamp {
         const UNMEASURED_DELAY_MS: i64 = 15_000;
-        let by = |delay: i64| self.episode().due.plus_millis(delay.saturating_add(UNMEASURED_DELAY_MS));
-        self.delay().map_or(Timestamp::MAX, by).min(self.arrived())
+        let (due, arrived) = (self.episode().due, self.arrived());
+        let Some((rule, delay)) = facts.rule_of(&self.proposal.case).zip(self.delay()) else { return arrived };
+        let recent_events_arrived = due.plus_millis(delay.saturating_add(UNMEASURED_DELAY_MS));
+        // Whatever has arrived after those is older than their windows.
+        let is_too_late = arrived.plus(rule.span * DELAY_WINDOWS) > due.plus_millis(settings.page_within);
+        if is_too_late { arrived.min(recent_events_arrived) } else { arrived }
     }
 
     /// Whether all its evidence had arrived before its rule was last edited. An edit opens no incidents about the past.

@@ -120,7 +120,11 @@ impl<'r> Review<'r> {
             return places.into_iter().for_each(|place| self.refute(place, offer));
         }
         // Events that arrive after the end are news, whatever their own time is.
-        let latest_sign = if offer.is_timely { offer.recent_events_arrived() } else { offer.episode().due };
+        let latest_sign = if offer.is_timely {
+            offer.arrived_in_time(self.facts, self.context.settings)
+        } else {
+            offer.episode().due
+        };
         let mut is_part_of_sealed = sealed.iter().any(|(_, until)| latest_sign <= *until);
         if is_part_of_sealed && places.is_empty() && self.may_be_raised_again(offer, &sealed) {
             match self.retest(offer) {
@@ -139,6 +143,8 @@ impl<'r> Review<'r> {
         let place = match latest {
             None if is_part_of_sealed => None,
             None => self.ongoing_for(offer, &desk.offers).or_else(|| self.open(offer, sealed)),
+            // What makes it timely belongs to the sealed incident, and must not wake a historical one.
+            Some(place) if is_part_of_sealed && self.drafts[place].case.late => None,
             Some(place) => Some(place),
         };
         if let Some(place) = place {
