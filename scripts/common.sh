@@ -52,7 +52,7 @@ settle_rocksdb_paths() {
 
 # Whether RocksDB has been compiled or linked in this target directory before.
 has_rocksdb() {
-    compgen -G "$CARGO_TARGET_DIR/release/deps/liblibrocksdb_sys-*.rlib" >/dev/null
+    compgen -G "$CARGO_TARGET_DIR/release/build/librocksdb-sys/*/out/liblibrocksdb_sys-*.rlib" >/dev/null
 }
 
 # Prepares a person for the wait.
