@@ -160,7 +160,7 @@ impl Client {
     ) -> Result<Reply, NoAnswer> {
         let mut request = self.authorized(self.agent.post(self.uri(path, query)));
         for (name, value) in headers {
-            request = request.header(*name, *value);
+            request = request.header(*name, value.as_bytes());
         }
         let answer = request.config().timeout_global(Some(self.time_limit)).build().send(body);
         Reply::read(answer.map_err(|error| NoAnswer::of(&error))?)

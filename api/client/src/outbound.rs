@@ -43,7 +43,18 @@ impl std::str::FromStr for ProxyAddress {
     fn from_str(text: &str) -> Result<ProxyAddress, InvalidProxy> {
         let proxy = Proxy::new(text).map_err(|_| InvalidProxy)?;
         let is_http = matches!(proxy.protocol(), ProxyProtocol::Http | ProxyProtocol::Https);
-        if is_http && !proxy.host().is_empty() { Ok(ProxyAddress(proxy)) } else { Err(InvalidProxy) }
+        if !is_http || proxy.host().is_empty() {
+            return Err(InvalidProxy);
+        }
+        // Plain HTTP is tunnelled too. Otherwise the proxy's own errors would look like answers of the server.
+        let mut tunnel = Proxy::builder(proxy.protocol()).host(proxy.host()).port(proxy.port()).force_tunnel(true);
+        if let Some(username) = proxy.username() {
+            tunnel = tunnel.username(username);
+        }
+        if let Some(password) = proxy.password() {
+            tunnel = tunnel.password(password);
+        }
+        tunnel.build().map(ProxyAddress).map_err(|_| InvalidProxy)
     }
 }
 
@@ -129,5 +140,13 @@ mod tests {
         }
         assert_eq!(outbound.proxy_name("http://s3.example/"), None);
         assert!(!format!("{outbound:?}").contains("tulip"));
+    }
+
+    #[test]
+    fn a_proxy_tunnels_every_request_and_keeps_its_credentials() {
+        let ProxyAddress(proxy) = "http://ann:a%40b@[fd00::1]:3128".parse().unwrap();
+        assert!(proxy.force_tunnel());
+        assert_eq!((proxy.username(), proxy.password()), (Some("ann"), Some("a@b")));
+        assert_eq!((proxy.host(), proxy.port()), ("[fd00::1]", 3128));
     }
 }

@@ -195,9 +195,12 @@ fn generate(cert: &Path, key: &Path, names: &[String]) -> Result<(), TlsError> {
     let mut all = vec!["localhost".to_owned(), "127.0.0.1".to_owned(), "::1".to_owned()];
     all.extend(names.iter().filter(|name| !name.is_empty() && !all.contains(name)).cloned().collect::<Vec<_>>());
     let fault = |error: rcgen::Error| TlsError::Names { names: all.join(", "), why: error.to_string() };
-    let made = rcgen::generate_simple_self_signed(all.clone()).map_err(fault)?;
-    write(key, made.signing_key.serialize_pem().as_bytes(), vigil_os::PRIVATE)?;
-    write(cert, made.cert.pem().as_bytes(), 0o644)
+    // Every client knows this curve, and its handshakes are the cheapest.
+    let pair = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).map_err(fault)?;
+    let made =
+        rcgen::CertificateParams::new(all.clone()).and_then(|params| params.self_signed(&pair)).map_err(fault)?;
+    write(key, pair.serialize_pem().as_bytes(), vigil_os::PRIVATE)?;
+    write(cert, made.pem().as_bytes(), 0o644)
 }
 
 /// Writes a file atomically.

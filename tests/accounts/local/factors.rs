@@ -101,7 +101,7 @@ fn credential(key: &KeyPair, kind: &str, options: &Value) -> Value {
 fn a_passkey_answers_each_challenge_once_and_is_never_the_only_way_in() {
     let node = Node::start(&[("VIGIL_WEB__PUBLIC_URL", "https://logs.example")]);
     let session = node.admin();
-    let key = KeyPair::generate().expect("a key");
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
     let options = ok(&node.post("/v1/account/passkeys/options", &session, &json!({"password": PASSWORD})));
     let created = json!({"credential": credential(&key, "webauthn.create", &options), "label": "laptop"});
     let recovery = codes(&ok(&node.post("/v1/account/passkeys", &session, &created)));

@@ -113,7 +113,10 @@ fn every_kind_of_probe_tells_success_from_failure() {
             (json!({"http": web.url("/to/?again")}), "failing: it redirects more than 10 times"),
             (json!({"http": web.url("/to/file:///x")}), "failing: it redirects to something other"),
             (json!({"http": web.url("/hang"), "timeout": "100ms"}), "failing: no complete answer within 100ms"),
-            (json!({"http": web.url("/sent"), "method": "POST", "body": "hello", "headers": {"X-A": 1}}), "up"),
+            (
+                json!({"http": web.url("/sent"), "method": "POST", "body": "hello", "headers": {"X-A": 1, "X-B": "Zürich"}}),
+                "up",
+            ),
             (json!({"http": format!("https://{trusted}")}), "up"),
             (json!({"http": format!("https://{expired}")}), "failing: TLS failed"),
             (json!({"certificate": trusted}), "up"),
@@ -128,7 +131,7 @@ fn every_kind_of_probe_tells_success_from_failure() {
         ],
     );
     let sent = web.got().into_iter().find(|request| request.head.starts_with("POST /sent")).expect("it arrived");
-    assert!(sent.body == "hello" && sent.head.contains("X-A: 1"), "{sent:?}");
+    assert!(sent.body == "hello" && sent.head.contains("X-A: 1") && sent.head.contains("Zürich"), "{sent:?}");
     // Which of the two depends on the host.
     let ping = trial(site, &json!({"ping": "127.0.0.1"}));
     assert!(ping == "up: " || ping.starts_with("unable") && ping.contains("net.ipv4.ping_group_range"), "{ping}");

@@ -43,7 +43,7 @@ fn a_passkey_approves_one_plan_at_its_own_origin() {
         return;
     }
     let ana = SecretKey::from_seed([1; 32]);
-    let ben = KeyPair::generate().unwrap();
+    let ben = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let origin = "https://logs.example:8443";
     let executor = ExecutorProcess::start(&format!(
         "approvals: {{approvers: {{ana: '{}', ben: 'passkey:-7:aWQ:{}:{origin}'}}}}\nactions: {{block: {{level: approve}}}}",
@@ -66,7 +66,7 @@ fn a_passkey_approves_one_plan_at_its_own_origin() {
         describe(executor.execute(vec![Submission { plan: plans[0].clone(), approvals }]))
     };
     let only_ana = r#"NeedsApproval { cause: Level, approved_by: ["ana"] }"#;
-    assert_eq!(submit(&KeyPair::generate().unwrap(), &plans[0], origin), only_ana);
+    assert_eq!(submit(&KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap(), &plans[0], origin), only_ana);
     assert_eq!(submit(&ben, &plans[1], origin), only_ana);
     assert_eq!(submit(&ben, &plans[0], "https://logs.example"), only_ana);
     assert_eq!(submit(&ben, &plans[0], origin), "active");

@@ -229,7 +229,8 @@ fn is_own_path(text: &str) -> bool {
 }
 
 fn redirect(url: &str) -> Result<Response, Failure> {
-    let location = HeaderValue::try_from(url).map_err(|_| Failure::Internal("a redirect has no valid URL".into()))?;
+    let location =
+        HeaderValue::from_bytes(url.as_bytes()).map_err(|_| Failure::Internal("a redirect has no valid URL".into()))?;
     Ok((StatusCode::SEE_OTHER, [(header::LOCATION, location)]).into_response())
 }
 

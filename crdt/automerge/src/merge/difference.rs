@@ -265,7 +265,8 @@ struct Stretch {
 /// whose insertions do not always carry their index in the old list.
 fn stretches(old: &[String], new: &[String]) -> Vec<Stretch> {
     let mut capture = Capture::new();
-    let Ok(()) = myers::diff(&mut capture, old, 0..old.len(), new, 0..new.len());
+    // Without heuristics, because members of all releases must arrive at the same merge.
+    let Ok(()) = myers::diff_deadline_raw(&mut capture, old, 0..old.len(), new, 0..new.len(), None);
     let mut stretches = Vec::new();
     let mut old_end = 0;
     let mut new_end = 0;

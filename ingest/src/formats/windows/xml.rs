@@ -4,9 +4,9 @@
 //! An event ends at `</Event>`, regardless of line breaks. Declarations, comments and an enclosing `<Events>` are
 //! skipped. Other text before an event, and invalid XML, is stored as plain text with a `parse_error`.
 
-use quick_xml::escape::resolve_predefined_entity;
+use quick_xml::Reader;
+use quick_xml::escape::{resolve_predefined_entity, unescape};
 use quick_xml::events::{BytesRef, BytesStart, Event};
-use quick_xml::{Reader, XmlVersion};
 use vigil_model::{RecordBuilder, Timestamp};
 
 use super::Flattener;
@@ -190,7 +190,7 @@ fn open(flattener: &mut Flattener, start: &BytesStart<'_>, draft: &mut Draft<'_>
     flattener.open(start.local_name().into_inner()).map_err(unfit)?;
     for attribute in start.attributes() {
         let attribute = attribute.map_err(form)?;
-        let value = attribute.normalized_value(XmlVersion::Implicit1_0).map_err(form)?;
+        let value = unescape(&attribute.value).map_err(form)?;
         flattener.attribute(attribute.key.into_inner(), &value, draft).map_err(unfit)?;
     }
     Ok(())

@@ -59,7 +59,7 @@ impl Server<'_> {
         let endpoint = self.api.endpoint(base.trim_end_matches('/')) + query;
         let mut post = self.agent.post(endpoint).content_type("application/json");
         for (name, value) in self.api.headers(self.api_key.as_deref()) {
-            post = post.header(name, value);
+            post = post.header(name, value.as_bytes());
         }
         let left = deadline.saturating_duration_since(Instant::now());
         post.config().timeout_global(Some(left)).build().send(request.body()).map_err(|error| self.failure(&error))

@@ -54,7 +54,7 @@ impl JobCredentials {
             }
             Some(Authorization::Credentials { scheme, credentials }) => format!("{scheme} {}", reveal(credentials)?),
         };
-        let mut value = HeaderValue::try_from(text).map_err(|_| CredentialsError::InvalidHeader)?;
+        let mut value = HeaderValue::from_bytes(text.as_bytes()).map_err(|_| CredentialsError::InvalidHeader)?;
         value.set_sensitive(true);
         Ok(Some(value))
     }

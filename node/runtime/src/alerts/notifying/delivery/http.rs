@@ -32,7 +32,7 @@ pub(crate) fn exchange(
         outbound.agent(request.url.starts_with("https:"), time_limit).map_err(|failure| unsent(failure.to_string()))?;
     let mut built = Request::builder().method(request.method).uri(&request.url);
     for (name, value) in &request.headers {
-        built = built.header(name, value);
+        built = built.header(name, value.as_bytes());
     }
     let built = built.body(()).map_err(|error| unsent(format!("invalid address or header: {error}")))?;
     let configured = agent.configure_request(built).timeout_global(Some(time_limit)).build();

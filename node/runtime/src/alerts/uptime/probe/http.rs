@@ -68,11 +68,12 @@ impl Attempt<'_> {
         for (name, value) in &http.headers {
             request = match value {
                 HeaderValue::Open(_) if name == "host" && !hop.is_at_origin => request,
-                HeaderValue::Open(text) => request.header(name, text),
+                HeaderValue::Open(text) => request.header(name, text.as_bytes()),
                 HeaderValue::Secret(_) if !hop.is_at_origin => request,
                 HeaderValue::Secret(secret) => {
                     // Without verification, anybody on the way can read it.
-                    request.header(name, self.secret(secret, url.as_str(), url.scheme() == "https" && http.verifies)?)
+                    let secret = self.secret(secret, url.as_str(), url.scheme() == "https" && http.verifies)?;
+                    request.header(name, secret.into_bytes())
                 }
             };
         }

@@ -66,14 +66,14 @@ impl HttpTarget {
             if name.eq_ignore_ascii_case("cookie") {
                 cookies.push(value.clone());
             } else {
-                request = request.header(name, value);
+                request = request.header(name, value.as_bytes());
             }
         }
         if let Some(channel) = &self.channel {
             cookies.extend(channel.lock().cookies());
         }
         if !cookies.is_empty() {
-            request = request.header("Cookie", cookies.join("; "));
+            request = request.header("Cookie", cookies.join("; ").into_bytes());
         }
         if let Some(encoding) = encoding {
             request = request.header("Content-Encoding", encoding);
