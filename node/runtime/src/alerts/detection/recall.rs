@@ -299,7 +299,10 @@ impl Pass {
         // The counts also stop while a node is down or a rule is inactive, and at the end of an import.
         let is_about_missing_events = episode.count == 0 || rule.pattern == Pattern::Shortfall;
         let lacks_counts = self.episodes.compared_from(episode).is_some_and(|from| from < self.complete_from);
-        is_about_missing_events || (self.purpose == Purpose::Upgrade && (episode.to < rule.activated || lacks_counts))
+        // The events of a backfill are older than the rule that has counted them.
+        let arrived = if let Source::Rule(detection) = &proposal.source { detection.arrived } else { None };
+        let precedes_rule = arrived.max(Some(episode.to)) < Some(rule.activated);
+        is_about_missing_events || (self.purpose == Purpose::Upgrade && (precedes_rule || lacks_counts))
     }
 }
 
