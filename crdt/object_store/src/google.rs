@@ -16,7 +16,9 @@ pub(crate) fn open(bucket: Bucket<'_>) -> Result<Arc<dyn ObjectStore>, InvalidLo
     let mut builder = GoogleCloudStorageBuilder::from_env()
         .with_bucket_name(bucket.name)
         .with_http_connector(TransportAdapter { carrier: bucket.carrier, authorities: None })
-        .with_retry(bucket.retry);
+        .with_retry(bucket.retry)
+        // Bulk deletes need the JSON API, which an endpoint may lack.
+        .with_disable_bulk_delete(true);
     if !bucket.endpoint.is_empty() {
         builder = builder.with_base_url(bucket.endpoint);
     }
