@@ -256,7 +256,7 @@ test('a deep trace of several pages is loaded whole, and only what is in sight i
   await button(page, 'Collapse all').click();
   await expect(spans(page)).toHaveCount(2);
   await page.getByLabel('Find a span').fill('step-7777');
-  await expect(spans(page).getByText('step-7777')).toBeInViewport();
+  await expect(spans(page).getByText('step-7777', { exact: true })).toBeInViewport();
   await screenshot(page, 'trace-deep');
 });
 

@@ -76,7 +76,6 @@
   {id}
   class={['span', { active: node === view.active }]}
   role="treeitem"
-  aria-label={label}
   aria-level={span.depth + 1}
   aria-posinset={node.position}
   aria-setsize={node.parent?.children.length ?? view.rootCount}
@@ -86,7 +85,8 @@
   style:--service={view.colorOf(span.service)}
   {onclick}
 >
-  <div class="name" title={label}>
+  <span class="sr-only">{label}</span>
+  <div class="name" title={label} aria-hidden="true">
     <span
       class="guides"
       style:width="{Math.min(span.depth, indent.levels) * indent.step}px"
@@ -118,7 +118,7 @@
       </span>
     {/if}
   </div>
-  <div class="num muted">{duration}</div>
+  <div class="num muted" aria-hidden="true">{duration}</div>
   <div class="track" data-track>
     {#if left <= right}
       {#if isRepeat(node)}
