@@ -39,7 +39,7 @@ fn invalid_event_is_kept_whole() {
     let body = "lead<Event></Event>\n<Event><System></Event><Event><System>\n<Event/>cut";
     expect![[r#"
         arrived 1970-01-01T00:00:01Z {"message": Str("lead<Event></Event>"), "parse_error": Str("windows-xml: no `<Event`")}
-        arrived 1970-01-01T00:00:01Z {"message": Str("<Event><System></Event>"), "parse_error": Str("windows-xml: ill-formed document: expected `</System>`, but `</Event>` was found")}
+        arrived 1970-01-01T00:00:01Z {"message": Str("<Event><System></Event>"), "parse_error": Str("windows-xml: ill-formed XML: expected `</System>`, but `</Event>` was found")}
         arrived 1970-01-01T00:00:01Z {"message": Str("<Event><System>\n<Event/>cut"), "parse_error": Str("windows-xml: the event does not end")}
     "#]]
     .assert_eq(&show(&decoder_config(Format::WindowsXml), body));

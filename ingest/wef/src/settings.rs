@@ -41,7 +41,7 @@ pub struct Subscription {
 /// Why a `query` cannot be sent.
 #[derive(Debug, thiserror::Error)]
 enum QueryError {
-    #[error("it is not well-formed XML: {0}")]
+    #[error("it is not well-formed XML: {}", std::error::Error::source(.0).unwrap_or(.0))]
     Xml(#[from] quick_xml::Error),
     #[error("expected one <QueryList> with a <Select>, as the Event Viewer shows it; an expression belongs in `xpath`")]
     NoList,

@@ -147,7 +147,7 @@ impl WindowsXml {
         self.flattener.clear();
         let mut reader = Reader::from_str(line);
         loop {
-            let event = reader.read_event().map_err(|error| Mismatch::Form(error.to_string()))?;
+            let event = reader.read_event().map_err(form)?;
             if matches!(event, Event::Eof) {
                 break;
             }
@@ -206,8 +206,8 @@ fn refer(flattener: &mut Flattener, reference: &BytesRef<'_>) {
     }
 }
 
-fn form(error: impl std::fmt::Display) -> Mismatch {
-    Mismatch::Form(error.to_string())
+fn form(error: impl std::error::Error) -> Mismatch {
+    Mismatch::Form(error.source().map_or_else(|| error.to_string(), |detail| format!("{error}: {detail}")))
 }
 
 /// If the fields do not fit in a record, fall back to plain text.
