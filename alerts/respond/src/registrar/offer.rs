@@ -94,6 +94,12 @@ impl Offer {
         if is_too_late { arrived.min(recent_events_arrived) } else { arrived }
     }
 
+    /// Returns since when release 0.2 has listed it. A backfill is listed from its arrival.
+    pub(super) fn first_listed(&self, settings: &Settings) -> Timestamp {
+        let is_backfill = self.arrived() > self.episode().due.plus_millis(settings.page_within);
+        if is_backfill { self.arrived() } else { self.episode().from }
+    }
+
     /// Whether all its evidence had arrived before its rule was last edited. An edit opens no incidents about the past.
     pub(super) fn precedes_rule(&self, facts: &Facts) -> bool {
         facts.rule_of(&self.proposal.case).is_some_and(|rule| self.arrived() < rule.activated)

@@ -322,7 +322,7 @@ impl<'r> Review<'r> {
             .rule_of(offered)
             .map(|rule| RuleVersion { generation: self.facts.rules.generation, definition: rule.definition });
         let filing = Filing {
-            opened: if offer.is_imported { offered.episode.from } else { now },
+            opened: if offer.is_imported { offer.first_listed(settings) } else { now },
             version: version.unwrap_or_default(),
             last_episode: LastEpisode { from: offered.episode.from, events_before: 0 },
             is_imported: offer.is_imported,
