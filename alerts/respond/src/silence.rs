@@ -239,6 +239,11 @@ impl Silences {
             .collect()
     }
 
+    /// Whether the silences that are in effect at a time cover all of a case.
+    pub(crate) fn cover(&self, case: &Case, at: Timestamp) -> bool {
+        silencing(&self.active(at), case).is_some()
+    }
+
     /// Returns the next time after `now` at which a silence starts or ends.
     pub fn next_change(&self, now: Timestamp) -> Option<Timestamp> {
         let spans = self.known.values().filter_map(SilenceState::span);

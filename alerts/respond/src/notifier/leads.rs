@@ -14,7 +14,6 @@ use crate::incidents::{Incident, LastNotified, State};
 use crate::limits::recent_since;
 use crate::notice::Status;
 use crate::settings::{Destination, Settings};
-use crate::silence::silencing;
 
 /// Milliseconds for which a receiver that has long failed is tried each time.
 const LATER_TRIES_FOR: i64 = 5 * 60_000;
@@ -190,15 +189,15 @@ impl Notifier {
         if lead.is_in_force() && self.unattended(incident, now).is_some_and(is_untold) {
             return lead.refine(NotificationKind::First, &self.settings, now);
         }
+        let silences = self.incidents.silences();
         let detected_until = self.registrar.facts.progress.as_ref().map_or(now, |progress| progress.until.min(now));
-        // An acknowledgement hides that an incident is silenced too.
-        let is_silenced = || silencing(&self.incidents.silences().active(now), &incident.case).is_some();
         // A side of a partition that knew less may have closed the thread since, and the receiver goes by that.
         let is_closed_wrongly =
-            last.is_some_and(|last| last.status == Status::Firing && self.incidents.has_ended(last.thread, now));
+            || last.is_some_and(|last| last.status == Status::Firing && self.incidents.has_ended(last.thread, now));
         let kind = match notification_kind(incident, last, lead.suppression.clone(), detected_until) {
-            NotificationKind::Repeat if is_closed_wrongly => NotificationKind::First,
-            NotificationKind::First if incident.state != State::Open && is_silenced() => {
+            NotificationKind::Repeat if is_closed_wrongly() => NotificationKind::First,
+            // An acknowledgement hides that an incident is silenced too.
+            NotificationKind::First if incident.state != State::Open && silences.cover(&incident.case, now) => {
                 NotificationKind::Nothing(Suppression::State)
             }
             NotificationKind::Resolved if self.registrar.is_undecided(incident.id) => {
@@ -208,8 +207,8 @@ impl Notifier {
         };
         // An escalation that has started anew pages everybody in their turn.
         let goes_on = |last: LastNotified| incident.state != State::Open || self.steps.of(incident).began_by(last.at);
-        let has_heard_of_end = is_closed_wrongly || has_relapsed_since(incident, last);
-        let corrects_resolution = kind == NotificationKind::First && has_heard_of_end && last.is_some_and(goes_on);
+        let has_heard_of_end = || is_closed_wrongly() || has_relapsed_since(incident, last);
+        let corrects_resolution = kind == NotificationKind::First && last.is_some_and(goes_on) && has_heard_of_end();
         match lead.refine(kind, &self.settings, now) {
             NotificationKind::Nothing(Suppression::Paged) if corrects_resolution => NotificationKind::First,
             NotificationKind::First | NotificationKind::Page(_)

@@ -5,7 +5,6 @@ use vigil_model::Timestamp;
 use super::Notifier;
 use crate::incidents::{EndReason, Incident, LastNotified, Resolved, State};
 use crate::notice::Status;
-use crate::silence::silencing;
 
 /// Milliseconds within which an incident may end before it is any member's turn to notify.
 const BRIEF: i64 = 60_000;
@@ -33,7 +32,7 @@ impl Notifier {
         if case.is_reported() || case.is_drill() || case.late || !incident.taken_by.is_empty() {
             return None;
         }
-        let is_silenced = |at| silencing(&self.incidents.silences().active(at), case).is_some();
+        let is_silenced = |at| self.incidents.silences().cover(case, at);
         if now > incident.fresh.plus_millis(self.settings.give_up_after) || is_silenced(ended) || is_silenced(now) {
             return None;
         }
