@@ -1,7 +1,6 @@
 //! Where and when the events of an episode came in.
 
-use std::time::Duration;
-
+use vigil_lifecycle::Arrival;
 use vigil_model::{EventId, GroupKey, Timestamp};
 
 /// An event that stands for those of its host.
@@ -21,8 +20,8 @@ pub struct Provenance {
     pub later_examples: Vec<Example>,
     /// Whether the evidence may have hosts that the examples lack.
     pub lacks_examples: bool,
-    /// How long its recent events took to reach a node. Members of release 0.2 do not say.
-    pub delay: Option<Duration>,
+    /// How its recent events have come in. Members of release 0.2 do not say.
+    pub arrivals: Vec<Arrival>,
     /// Whether its group is expected only because an earlier version of the rule has counted it.
     pub is_inherited: bool,
 }

@@ -19,8 +19,14 @@ use vigil_model::Timestamp;
 pub use self::missing_data::{Footing, Gap, Lack, Shortage};
 pub use self::timing::Timing;
 
-/// The last windows of an episode that say how late its events come. An agent may send several windows at once.
-pub const DELAY_WINDOWS: u32 = 16;
+/// How some recent events of an episode have come in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Arrival {
+    /// They had all reached a node by this time.
+    pub by: Timestamp,
+    /// How long the slowest of them took.
+    pub delay_ms: i64,
+}
 
 /// What a source observes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -257,7 +257,7 @@ impl Episodes {
 
     fn detection(&self, revision: &Revision, replica: &dyn Replica) -> Detection {
         let provenance = self.windows.provenance(&revision.episode).or_else(|| self.correlator.provenance(revision));
-        let Provenance { examples, later_examples, lacks_examples, delay, is_inherited } =
+        let Provenance { examples, later_examples, lacks_examples, arrivals, is_inherited } =
             provenance.unwrap_or(Provenance { lacks_examples: true, ..Provenance::default() });
         // The last event of each log says it all.
         let events = examples.iter().map(|example| example.event).chain(revision.episode.evidence.iter().copied());
@@ -267,7 +267,7 @@ impl Episodes {
             examples: examples.iter().chain(&later_examples).map(|example| (example.host, example.event)).collect(),
             lacks_examples,
             arrived: last_of_logs.values().filter_map(|event| replica.arrived(event)).max(),
-            delay,
+            arrivals,
             is_inherited,
             is_doubtful: false,
         }

@@ -268,7 +268,7 @@ impl Process {
         let Source::Rule(detection) = &mut proposal.source else { return proposal };
         match self.mutant {
             Some(Mutant::FirstHostOnly) => detection.examples.clear(),
-            Some(Mutant::IgnoredDelays) => detection.delay = None,
+            Some(Mutant::IgnoredDelays) => detection.arrivals.clear(),
             _ => {}
         }
         proposal

@@ -17,7 +17,6 @@ mod tally;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Duration;
 
 use vigil_model::limits::EPISODE_EVIDENCE_MAX;
 use vigil_model::{Episode, EventId, NodeId, Timestamp};
@@ -142,10 +141,9 @@ impl Correlator {
         }
         // A late event may complete a correlation whose last one was punctual.
         let recent = occurrences.iter().rev().take(EPISODE_EVIDENCE_MAX);
-        let delay_s = recent.filter_map(|occurrence| occurrence.delay_s).max();
         Some(Provenance {
             examples: latest.into_values().collect(),
-            delay: delay_s.map(|delay_s| Duration::from_secs(delay_s.into())),
+            arrivals: recent.filter_map(Occurrence::arrival).collect(),
             ..Provenance::default()
         })
     }

@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
+use vigil_lifecycle::Arrival;
 use vigil_model::{EventId, GroupKey, Timestamp};
 
 use super::plan::Onward;
@@ -32,6 +33,11 @@ impl Occurrence {
     /// Sort key: event time, then event id. The same on every node.
     pub(super) fn key(&self) -> (Timestamp, &EventId, u64) {
         (self.time, &self.event, self.origin)
+    }
+
+    pub(super) fn arrival(&self) -> Option<Arrival> {
+        let delay_ms = i64::from(self.delay_s?) * 1_000;
+        Some(Arrival { by: self.time.plus_millis(delay_ms), delay_ms })
     }
 
     /// Merges another occurrence of the same event. They differ only if aliases name different fields; then the rule that

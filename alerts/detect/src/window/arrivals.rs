@@ -4,10 +4,9 @@
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
-use std::time::Duration;
 
-use vigil_lifecycle::DELAY_WINDOWS;
-use vigil_model::GroupKey;
+use vigil_lifecycle::Arrival;
+use vigil_model::{GroupKey, Timestamp};
 
 use super::Partial;
 use super::tally::tree;
@@ -16,6 +15,8 @@ use crate::{Example, Provenance};
 
 /// Seconds within which an event counts as punctual. No rule has a shorter grace period.
 const PUNCTUAL_S: u32 = 15;
+/// The last windows of an episode that say how late its events come. An agent may send several windows at once.
+const RECENT_WINDOWS: i64 = 16;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Arrivals {
@@ -88,15 +89,28 @@ impl Arrivals {
         let later = || self.senders.iter().filter(|sender| sender.last > seen_until);
         let names_host = |sender: &&Sender| sender.example.host != GroupKey::default();
         let of_its_hosts = later().filter(names_host).filter(|sender| sender.has_events_in(&(first..=last)));
-        let recent = first.max(last.saturating_sub(DELAY_WINDOWS.into()))..=last;
-        let delay_s = self.delays.range(recent).map(|(_, delay_s)| *delay_s).max().unwrap_or(0);
         Provenance {
             examples: current.map(|sender| sender.example).collect(),
             later_examples: of_its_hosts.map(|sender| sender.example).collect(),
             lacks_examples: is_undescribed || later().next().is_some(),
-            delay: (self.last_undescribed < Some(last)).then(|| Duration::from_secs(delay_s.into())),
-            is_inherited: false,
+            ..Provenance::default()
         }
+    }
+
+    /// Returns how the events of the last of these windows came in. `last_event` is the latest time in a window.
+    pub(super) fn recent(&self, windows: RangeInclusive<i64>, last_event: impl Fn(i64) -> Timestamp) -> Vec<Arrival> {
+        let (first, last) = windows.into_inner();
+        if self.last_undescribed >= Some(last) {
+            return Vec::new();
+        }
+        let late = self.delays.range(first.max(last.saturating_sub(RECENT_WINDOWS))..=last);
+        // Of the punctual windows, the last one has arrived last.
+        let punctual = (!self.delays.contains_key(&last)).then_some((&last, &0));
+        let arrival = |(number, delay_s): (&i64, &u32)| Arrival {
+            by: last_event(*number).plus_millis(i64::from(PUNCTUAL_S.max(*delay_s)) * 1_000),
+            delay_ms: i64::from(*delay_s) * 1_000,
+        };
+        late.chain(punctual).map(arrival).collect()
     }
 
     /// Evicts what concerns the windows before `number`.

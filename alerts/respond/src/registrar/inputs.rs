@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use vigil_lifecycle::Arrival;
 use vigil_model::{EventId, GroupKey, NodeId, Severity, Timestamp};
 
 use crate::incidents::{Case, Excerpt};
@@ -33,8 +34,8 @@ pub struct Detection {
     pub lacks_examples: bool,
     /// When a node accepted its latest event, if known.
     pub arrived: Option<Timestamp>,
-    /// How long its recent events took to reach a node, if known.
-    pub delay: Option<Duration>,
+    /// How its recent events have come in; empty if that is not known.
+    pub arrivals: Vec<Arrival>,
     /// Whether its group is expected only because an earlier version of the rule has counted it.
     pub is_inherited: bool,
     /// Whether it is so old that only a notification or a decision can show that it was an incident at the time.

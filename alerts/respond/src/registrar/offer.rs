@@ -1,6 +1,6 @@
 //! A proposal that the registrar holds, with what it has found out about it.
 
-use vigil_lifecycle::DELAY_WINDOWS;
+use vigil_lifecycle::Arrival;
 use vigil_model::{Episode, IncidentId, Timestamp};
 
 use super::inputs::{Proposal, Retest, Source};
@@ -83,15 +83,17 @@ impl Offer {
         arrived.map_or(self.episode().due, |arrived| arrived.max(self.episode().due))
     }
 
-    /// Like [`Offer::arrived`], without stragglers that were certainly too late for a page.
-    pub(super) fn arrived_in_time(&self, facts: &Facts, settings: &Settings) -> Timestamp {
-        const UNMEASURED_DELAY_MS: i64 = 15_000;
-        let (due, arrived) = (self.episode().due, self.arrived());
-        let Some((rule, delay)) = facts.rule_of(&self.proposal.case).zip(self.delay()) else { return arrived };
-        let recent_events_arrived = due.plus_millis(delay.saturating_add(UNMEASURED_DELAY_MS));
-        // Whatever has arrived after those is older than their windows.
-        let is_too_late = arrived.plus(rule.span * DELAY_WINDOWS) > due.plus_millis(settings.page_within);
-        if is_too_late { arrived.min(recent_events_arrived) } else { arrived }
+    /// Like [`Offer::arrived`], without the events that were too late for a page.
+    pub(super) fn arrived_in_time(&self, settings: &Settings) -> Timestamp {
+        if self.arrivals().is_empty() {
+            return self.arrived();
+        }
+        let timely = self.arrivals().iter().filter(|arrival| arrival.delay_ms <= settings.page_within);
+        timely.map(|arrival| arrival.by).fold(self.episode().due, Timestamp::max).min(self.arrived())
+    }
+
+    fn arrivals(&self) -> &[Arrival] {
+        self.proposal.detection().map_or(&[], |detection| &detection.arrivals)
     }
 
     /// Returns since when release 0.2 has listed it. A backfill is listed from its arrival.
@@ -140,7 +142,7 @@ impl Offer {
 
     /// Returns the milliseconds that its recent events took to reach a node, if that is known.
     pub(super) fn delay(&self) -> Option<i64> {
-        self.proposal.detection()?.delay?.as_millis().try_into().ok()
+        self.arrivals().iter().map(|arrival| arrival.delay_ms).max()
     }
 
     fn is_news(&self, facts: &Facts, settings: &Settings, now: Timestamp) -> bool {

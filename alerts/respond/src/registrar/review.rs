@@ -120,11 +120,8 @@ impl<'r> Review<'r> {
             return places.into_iter().for_each(|place| self.refute(place, offer));
         }
         // Events that arrive after the end are news, whatever their own time is.
-        let latest_sign = if offer.is_timely {
-            offer.arrived_in_time(self.facts, self.context.settings)
-        } else {
-            offer.episode().due
-        };
+        let latest_sign =
+            if offer.is_timely { offer.arrived_in_time(self.context.settings) } else { offer.episode().due };
         let mut is_part_of_sealed = sealed.iter().any(|(_, until)| latest_sign <= *until);
         if is_part_of_sealed && places.is_empty() && self.may_be_raised_again(offer, &sealed) {
             match self.retest(offer) {
