@@ -134,7 +134,7 @@ impl Process {
     }
 
     fn append(&mut self, action: &Action) {
-        self.outbox.push(action.at, |fields| action.write(fields).expect("the action is valid"));
+        self.outbox.push(action.recorded_at(), |fields| action.write(fields).expect("the action is valid"));
     }
 
     fn flush(&mut self, logs: &mut Logs, now: Timestamp) {

@@ -56,6 +56,29 @@ fn a_user_is_paged_at_an_address_that_others_cannot_see_and_that_is_erased_with_
 }
 
 #[test]
+fn renaming_or_disabling_the_person_on_call_warns_at_once() {
+    let (node, _place) = node("");
+    let ada = Caller::first_admin(&node);
+    let activate = |path: &str, text: &str| {
+        ada.ok("PUT", &format!("/v1/documents/{path}"), &json!({"text": text, "activate": true}))
+    };
+    activate("receivers/gateway", &format!("webhook: {}", Receiver::start().url));
+    for name in ["ben", "cy"] {
+        ada.colleague(&json!({"name": name, "role": "operator"}));
+        let contacts = json!({"methods": [{"via": "gateway", "address": ADDRESS}]});
+        ada.ok("PUT", &format!("/v1/oncall/contacts/{name}"), &contacts);
+    }
+    activate("schedules/rota", "{zone: UTC, layers: [{start: 2020-01-01, people: [ben]}]}");
+    activate("policies/night", "steps: [{schedule: rota}, {person: cy}]\nlast_resort: {receiver: gateway}\n");
+    activate("routes/all", "policy: night\n");
+
+    let renamed = ada.ok("POST", "/v1/users/ben/profile", &json!({"name": "benedict"}));
+    assert!(renamed["warning"].to_string().contains("`ben` cannot be paged"), "{renamed}");
+    let disabled = ada.post("/v1/users/cy/disable");
+    assert!(disabled["warning"].to_string().contains("`cy` cannot be paged"), "{disabled}");
+}
+
+#[test]
 fn an_edit_that_a_concurrent_one_replaces_is_reported_until_the_next() {
     let mut cluster = Cluster::start(2);
     let ada = Caller::first_admin(cluster.sites[0].node());

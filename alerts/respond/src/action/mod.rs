@@ -28,6 +28,8 @@ pub struct Action {
     /// The reason or note; may be empty.
     pub note: String,
     pub kind: ActionKind,
+    /// When a node has recorded it again, because its first record was about to expire.
+    pub renewed: Option<Timestamp>,
 }
 
 /// The kind of an action, with its data.
@@ -172,6 +174,21 @@ pub enum ActionError {
 }
 
 impl Action {
+    pub fn new(at: Timestamp, by: &str, note: &str, kind: ActionKind) -> Action {
+        Action { at, by: by.to_owned(), note: note.to_owned(), kind, renewed: None }
+    }
+
+    /// Returns the time of its record.
+    pub fn recorded_at(&self) -> Timestamp {
+        self.renewed.unwrap_or(self.at)
+    }
+
+    /// Whether one of the two renews the other, or both renew the same action.
+    pub(crate) fn is_version_of(&self, other: &Action) -> bool {
+        let Action { at, by, note, kind, renewed } = self;
+        renewed.or(other.renewed).is_some() && (at, by, note, kind) == (&other.at, &other.by, &other.note, &other.kind)
+    }
+
     /// Returns the incidents that the action refers to.
     pub fn incidents(&self) -> Vec<IncidentId> {
         match &self.kind {

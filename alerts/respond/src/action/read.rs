@@ -19,7 +19,9 @@ impl Action {
         let Some(kind) = read_kind(&fields)? else { return Ok(None) };
         let by = fields.text_or_empty("action.by")?;
         let note = fields.text_or_empty("action.note")?;
-        let action = Action { at: record.time(), by, note, kind };
+        let first_recorded = fields.time_if_there("action.at")?;
+        let renewed = first_recorded.map(|_| record.time());
+        let action = Action { at: first_recorded.unwrap_or(record.time()), by, note, kind, renewed };
         action.check()?;
         Ok(Some(action))
     }

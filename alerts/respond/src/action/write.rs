@@ -27,7 +27,7 @@
 //!   `action.refused` (true or false), `action.down`? (true once it has failed for minutes)
 //!
 //! `?` marks an optional field. Every kind may have `action.by` (the actor; if absent, the node) and `action.note` (the
-//! reason).
+//! reason). A record that renews an expiring one has the time of the action in `action.at`.
 //!
 //! The notification fields are:
 //!
@@ -57,7 +57,7 @@ use super::{Action, ActionError, ActionKind, Decision, Failure, FollowUp, Notice
 use crate::silence::Silence;
 
 impl Action {
-    /// Replaces the content of `fields` with the action's fields. Finish the record with [`Action::at`] as its time.
+    /// Replaces the content of `fields` with the action's fields. The record's time must be [`Action::recorded_at`].
     pub fn write(&self, fields: &mut RecordBuilder) -> Result<(), ActionError> {
         self.check()?;
         fields.clear();
@@ -65,6 +65,9 @@ impl Action {
         fields.push("action.kind", Value::Str(self.kind.kind()));
         push_text(fields, "action.by", &self.by);
         push_text(fields, "action.note", &self.note);
+        if self.renewed.is_some() {
+            fields.push("action.at", Value::Time(self.at));
+        }
         match &self.kind {
             ActionKind::Incident(incident, decision) => {
                 fields.push("action.incident", Value::Str(&incident.to_string()));

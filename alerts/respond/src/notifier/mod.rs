@@ -348,7 +348,7 @@ impl Notifier {
         if let ActionKind::Incident(incident, _) = &kind {
             at = self.incidents.after_site_decisions(*incident, at, now);
         }
-        Action { at, by: by.to_owned(), note: note.to_owned(), kind }
+        Action::new(at, by, note, kind)
     }
 
     /// Appends a record that the notifier writes on its own, in no user's name.
@@ -358,6 +358,10 @@ impl Notifier {
     }
 
     fn apply_action(&mut self, recorded: Recorded, now: Timestamp) {
+        // It says nothing about the present state of a receiver.
+        if recorded.action.renewed.is_some() {
+            return self.incidents.act(recorded);
+        }
         let by_me = recorded.author() == self.me;
         let is_new = now <= recorded.action.at.plus_millis(STALE);
         if let ActionKind::FollowUp(notice_record, follow_up) = &recorded.action.kind {
@@ -420,6 +424,7 @@ impl Notifier {
         self.last_evaluation = now;
         if now >= self.forget_at {
             self.incidents.forget(self.registrar.facts.oldest(now), now);
+            self.renew_actions(now, effects);
             self.forget_at = now.plus_millis(FORGET_EVERY);
         }
         self.obstacles.forget(now);

@@ -7,7 +7,7 @@ use vigil_assets::Inventory;
 use vigil_model::{EventId, IncidentId, Timestamp};
 
 use super::{Effect, Notifier};
-use crate::action::{ActionKind, Recorded};
+use crate::action::{Action, ActionKind, Recorded};
 use crate::incidents::{Case, Entry, Excerpt, Incident, Line};
 use crate::registrar::{BlindSpots, Changes, Context, DetectionProgress, Events, Proposal, Source, WatchedRules};
 
@@ -69,6 +69,18 @@ impl Notifier {
         if std::mem::replace(&mut self.registrar.facts.retention, retention) != retention {
             self.registrar.review_all(now);
         }
+    }
+
+    /// Records again what ongoing incidents rest on, before it expires. Its author goes first.
+    pub(super) fn renew_actions(&self, now: Timestamp, effects: &mut Vec<Effect>) {
+        // A member that stands by knows the actions of the others only in part.
+        let Some(retention) = self.registrar.facts.retention.filter(|_| self.cover.is_empty()) else { return };
+        let is_due = |recorded: &&Recorded| {
+            let age = if recorded.author() == self.me { retention / 2 } else { retention / 4 * 3 };
+            recorded.action.recorded_at().plus(age) <= now
+        };
+        let due = self.incidents.actions_in_force(now).filter(is_due);
+        effects.extend(due.map(|recorded| Effect::Append(Action { renewed: Some(now), ..recorded.action.clone() })));
     }
 
     /// From now on, what began before the cluster's first entry is recorded as release 0.2 has listed it. Call it once the

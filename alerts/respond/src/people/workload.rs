@@ -121,12 +121,12 @@ mod tests {
             tries: 0,
             notified: Vec::new(),
         };
-        Action { at: at(second), by: String::new(), note: String::new(), kind: ActionKind::Sent(sent) }
+        Action::new(at(second), "", "", ActionKind::Sent(sent))
     }
 
     fn acknowledgement(second: u8, by: &str) -> Action {
         let kind = ActionKind::Incident(IncidentId([0; 16]), Decision::Acknowledge(None));
-        Action { at: at(second), by: by.to_owned(), note: String::new(), kind }
+        Action::new(at(second), by, "", kind)
     }
 
     #[test]

@@ -88,21 +88,21 @@ fn effects() -> Vec<ActionKind> {
 }
 
 fn action(kind: ActionKind) -> Action {
-    Action { at: START, by: "ann".to_owned(), note: "deploy".to_owned(), kind }
+    Action::new(START, "ann", "deploy", kind)
 }
 
 fn written(action: &Action) -> Vec<u8> {
     let mut fields = RecordBuilder::new();
     let mut bytes = Vec::new();
     action.write(&mut fields).expect("a sound action");
-    fields.finish(action.at, false, &mut bytes).expect("it fits a record");
+    fields.finish(action.recorded_at(), false, &mut bytes).expect("it fits a record");
     bytes
 }
 
 #[test]
 fn actions_are_read_as_written() {
-    for kind in effects() {
-        let action = action(kind);
+    for (kind, renewed) in effects().into_iter().zip([None, Some(START.plus_millis(1))].into_iter().cycle()) {
+        let action = Action { renewed, ..action(kind) };
         let bytes = written(&action);
         let record = Record::validate(&bytes).expect("a record");
         assert_eq!(Action::read(&record), Ok(Some(action)));

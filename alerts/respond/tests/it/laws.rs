@@ -53,7 +53,7 @@ fn kind() -> impl Strategy<Value = ActionKind> {
 fn actions() -> impl Strategy<Value = Vec<Recorded>> {
     vec((0_i64..4, 1_u8..4, "[a-b]", kind()), 0..30).prop_map(|drawn| {
         let record = |(seq, (at, author, by, kind)): (usize, (i64, u8, String, ActionKind))| {
-            recorded(author, seq as u64, Action { at: after(at), by, note: String::new(), kind })
+            recorded(author, seq as u64, Action::new(after(at), &by, "", kind))
         };
         drawn.into_iter().enumerate().map(record).collect()
     })
@@ -139,12 +139,7 @@ fn state_after(decisions: &[(i64, Decision)], at: i64) -> State {
     let id = case.episode.id;
     enter(&mut incidents, case);
     for (seq, (at, decision)) in decisions.iter().enumerate() {
-        let action = Action {
-            at: after(*at),
-            by: "ann".to_owned(),
-            note: String::new(),
-            kind: ActionKind::Incident(id, decision.clone()),
-        };
+        let action = Action::new(after(*at), "ann", "", ActionKind::Incident(id, decision.clone()));
         incidents.act(recorded(1, seq as u64, action));
     }
     incidents.incident(&id, after(at)).expect("it is known").state
@@ -178,7 +173,7 @@ fn an_acknowledgement_is_kept_for_as_long_as_its_incident_lasts() {
     let mut incidents = Incidents::default();
     enter(&mut incidents, case("rule", HOSTS[0], START, START));
     let kind = ActionKind::Incident(incident(0), Decision::Acknowledge(None));
-    incidents.act(recorded(1, 0, Action { at: START, by: "a".to_owned(), note: String::new(), kind }));
+    incidents.act(recorded(1, 0, Action::new(START, "a", "", kind)));
     let now = after(500 * 86_400);
     incidents.forget(after(100 * 86_400), now);
     assert_eq!(incidents.incident(&incident(0), now).expect("it is kept").state.name(), "acknowledged");
@@ -240,14 +235,10 @@ fn an_incident_is_historical_only_if_no_member_has_learnt_of_it_in_time() {
 fn an_action_of_a_slow_clock_still_comes_after_what_was_seen() {
     let mut incidents = Incidents::default();
     let kind = ActionKind::Incident(incident(0), Decision::Note);
-    incidents.act(recorded(
-        1,
-        1,
-        Action { at: after(100), by: String::new(), note: String::new(), kind: kind.clone() },
-    ));
+    incidents.act(recorded(1, 1, Action::new(after(100), "", "", kind.clone())));
     assert!(incidents.stamp(after(40)) > after(100));
     assert_eq!(incidents.stamp(after(200)), after(200));
-    let far = Action { at: after(100_000), by: String::new(), note: String::new(), kind };
+    let far = Action::new(after(100_000), "", "", kind);
     incidents.act(recorded(1, 2, far));
     assert_eq!(incidents.stamp(after(200)), after(200), "a clock that runs hours ahead has no effect");
 }
@@ -257,7 +248,7 @@ fn a_flood_of_actions_displaces_only_its_own_in_any_order() {
     let known = case("rule", "web1", START, after(10));
     let id = known.episode.id;
     let other = case("rule", "web2", START, after(10)).episode.id;
-    let action = |at, by: &str, kind| Action { at: after(at), by: by.to_owned(), note: String::new(), kind };
+    let action = |at, by: &str, kind| Action::new(after(at), by, "", kind);
     let mut actions = vec![recorded(1, 0, action(20, "ana", ActionKind::Incident(id, Decision::Acknowledge(None))))];
     let flood = 0..vigil_respond::limits::ACTIONS_MAX as u64 + 5;
     actions.extend(flood.map(|seq| recorded(2, seq, action(30, "bot", ActionKind::Incident(other, Decision::Note)))));
@@ -279,7 +270,7 @@ fn silences_beyond_the_limit_of_one_node_all_keep_muting() {
     let mut incidents = Incidents::default();
     for number in 0..=SILENCES_MAX {
         let at = START.plus_millis(number as i64);
-        let action = Action { at, by: "a".to_owned(), note: String::new(), kind: ActionKind::Silence(silence(0)) };
+        let action = Action::new(at, "a", "", ActionKind::Silence(silence(0)));
         incidents.act(recorded(1 + (number % 2) as u8, number as u64, action));
     }
     assert_eq!(incidents.silences().active(after(100)).len(), SILENCES_MAX + 1);

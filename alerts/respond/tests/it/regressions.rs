@@ -110,7 +110,7 @@ fn notified_by_another(machine: &Machine, case: &Case, status: Status, as_of: Ti
     };
     let kind =
         ActionKind::Sent(NoticeRecord { topic: attempt.topic, status, ..notice_record(&[case.episode.id], as_of) });
-    Input::Action(recorded(2, 1, Action { at, by: String::new(), note: String::new(), kind }))
+    Input::Action(recorded(2, 1, Action::new(at, "", "", kind)))
 }
 
 /// Alertmanager 4108: whether a notification had been sent was checked once, before the retry loop. While a receiver
@@ -194,7 +194,7 @@ fn alertmanager_3457_an_ended_silence_does_not_come_back() {
         runs_workflows: false,
     };
     let id = silence.id(START);
-    let action = |at, kind| Action { at, by: "ann".to_owned(), note: String::new(), kind };
+    let action = |at, kind| Action::new(at, "ann", "", kind);
     machine.feed(Input::Action(recorded(3, 9, action(after(5), ActionKind::ExpireSilence(id)))), after(5));
     // The creation arrives after the end, and again a month later.
     for at in [after(6), after(30 * 86_400)] {

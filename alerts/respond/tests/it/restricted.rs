@@ -14,7 +14,7 @@ fn of_shop() -> Case {
 
 fn decided(decision: Decision, seconds: i64) -> Action {
     let kind = ActionKind::Incident(of_shop().episode.id, decision);
-    Action { at: after(seconds), by: "ana".to_owned(), note: String::new(), kind }
+    Action::new(after(seconds), "ana", "", kind)
 }
 
 fn hub() -> Notifier {

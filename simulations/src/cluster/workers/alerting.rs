@@ -78,7 +78,7 @@ impl Alerting {
     }
 
     pub(super) fn append(&mut self, action: &Action) {
-        self.outbox.push(action.at, |fields| action.write(fields).expect("the action is valid"));
+        self.outbox.push(action.recorded_at(), |fields| action.write(fields).expect("the action is valid"));
     }
 
     /// Writes the findings of one of this node's events, unless it has done so.

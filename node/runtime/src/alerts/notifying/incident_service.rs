@@ -86,7 +86,8 @@ impl IncidentService {
         let mut fields = RecordBuilder::new();
         let mut records = Records::new();
         let written = action.write(&mut fields).map_err(|error| error.to_string());
-        let written = written.and_then(|()| records.push(&mut fields, action.at, false).map_err(|e| e.to_string()));
+        let written =
+            written.and_then(|()| records.push(&mut fields, action.recorded_at(), false).map_err(|e| e.to_string()));
         written.map_err(|why| fail(FailureKind::Invalid, "bad_action", &why, "nothing was changed"))?;
         let receipt = self.admin.append(Class::Findings, records).await.map_err(|refusal| not_written(&refusal))?;
         let local_seq = receipt.local_seq;

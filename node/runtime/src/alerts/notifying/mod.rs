@@ -398,7 +398,7 @@ impl Responder {
             tracing::debug!(policy = step.policy, stage = %step.stage, gap = ?step.gap, incidents = ?step.incidents, "escalating");
             self.context.state.escalation_steps.fetch_add(step.incidents.len() as u64, Ordering::Relaxed);
         }
-        self.outbox.push(action.at, |fields| {
+        self.outbox.push(action.recorded_at(), |fields| {
             if let Err(error) = action.write(fields) {
                 tracing::error!(%error, "an action was dropped");
             }

@@ -183,7 +183,7 @@ mod tests {
         for (local_seq, kind) in (1..).zip(kinds) {
             let mut fields = RecordBuilder::new();
             let mut records = Records::new();
-            let action = Action { at: day(0), by: "operator".to_owned(), note: "repair".to_owned(), kind };
+            let action = Action::new(day(0), "operator", "repair", kind);
             action.write(&mut fields).expect("valid");
             records.push(&mut fields, day(0), false).expect("small");
             let blocks = vec![author.seal(Class::Findings, &records).pack(&store, local_seq)];

@@ -104,7 +104,7 @@ mod tests {
             })
         };
         let kind = ActionKind::ExpireSilence(SilenceId::default());
-        let action = Action { at, by: String::new(), note: String::new(), kind };
+        let action = Action::new(at, "", "", kind);
         let cases = [
             (problem(shop, MemberProblem::Full), true),
             (problem(shop, MemberProblem::Offline), false),

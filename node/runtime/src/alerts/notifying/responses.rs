@@ -196,7 +196,7 @@ fn timeline_entry(moment: &TimelineEntry, members: &Members, settings: &Settings
 }
 
 fn action_entry(recorded: &Recorded, members: &Members, settings: &Settings) -> Option<TimelineEntryStatus> {
-    let Action { at, by, note, kind } = &recorded.action;
+    let Action { at, by, note, kind, .. } = &recorded.action;
     let (what, about) = match kind {
         ActionKind::Incident(_, decision) => decided(decision),
         ActionKind::FollowUp(..) => {

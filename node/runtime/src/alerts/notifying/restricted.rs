@@ -101,7 +101,7 @@ pub(crate) fn action_for_site(store: &dyn LogStore, id: EventId) -> Option<Vec<u
     let mut fields = RecordBuilder::new();
     let mut bytes = Vec::new();
     action.write(&mut fields).ok()?;
-    fields.finish(action.at, false, &mut bytes).ok()?;
+    fields.finish(action.recorded_at(), false, &mut bytes).ok()?;
     Some(bytes)
 }
 
