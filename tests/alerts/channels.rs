@@ -98,6 +98,7 @@ fn each_alert_in_alertmanagers_format_has_its_own_labels_and_links() {
         let id = incident["id"].as_str().expect("an id");
         assert_eq!(alert["generatorURL"], format!("https://vigil.example/incidents/{id}"));
         assert_eq!(alert["annotations"]["runbook_url"], "https://wiki.example/ssh");
+        assert!(alert["annotations"].to_string().contains("> Failed password"), "{alert}");
     }
 }
 

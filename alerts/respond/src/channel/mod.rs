@@ -85,6 +85,11 @@ trait Channel: Send + Sync {
     /// Builds the delivery for a notification.
     fn send(&self, outgoing: &Outgoing<'_>) -> Delivery;
 
+    /// Whether it shows the whole text of each incident in a notification.
+    fn details_each_incident(&self) -> bool {
+        false
+    }
+
     /// Interprets the receiver's response.
     fn outcome(&self, answer: &Answer<'_>) -> Outcome {
         answer.checked_outcome()

@@ -137,6 +137,11 @@ impl Receiver {
         self.channel.inquiry(handle)
     }
 
+    /// Whether it shows the whole text of each of the [`Notice::members`].
+    pub fn details_each_incident(&self) -> bool {
+        self.channel.details_each_incident()
+    }
+
     /// Interprets the response to [`Receiver::inquiry`]. Returns `None` while the result is not known.
     pub fn receipt(&self, answer: &Answer<'_>) -> Option<Receipt> {
         self.channel.receipt(answer)

@@ -89,6 +89,10 @@ impl Channel for Webhook {
         Delivery::Http(self.headers.iter().fold(self.signed(request, &outgoing.notice.id, outgoing.now), own))
     }
 
+    fn details_each_incident(&self) -> bool {
+        matches!(self.format, Format::Alertmanager)
+    }
+
     /// The body is the receiver's own business.
     fn outcome(&self, answer: &Answer<'_>) -> Outcome {
         answer.outcome()

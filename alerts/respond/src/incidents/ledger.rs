@@ -55,6 +55,8 @@ struct Filed {
     recorded: Extent,
     /// The last entry of each member, which includes all that its earlier ones said.
     records: BTreeMap<NodeId, (Timestamp, EventId)>,
+    /// The time of this node's last entry, until it has read that back from its log.
+    unconfirmed: Option<Timestamp>,
 }
 
 /// What grows in memory between two entries.
@@ -128,6 +130,25 @@ impl Ledger {
         }
     }
 
+    /// Notes the record of an entry that this node has added without one. Returns `false` if it may say more than that.
+    pub(crate) fn confirm(&mut self, record: EventId, entry: &Entry) -> bool {
+        match entry {
+            Entry::Labels(excerpt) => {
+                let kept = self.excerpts.get_mut(&(excerpt.incident, excerpt.host));
+                let Some(kept) = kept.filter(|it| it.record.is_none() && it.excerpt == **excerpt) else { return false };
+                kept.record = Some(record);
+            }
+            Entry::State(case) => {
+                let (stated, filed) = (case.filing.stated, self.filed.get_mut(&case.episode.id));
+                let is_awaited = |it: &&mut Filed| it.unconfirmed == Some(stated) && it.recorded == Extent::of(case);
+                let Some(filed) = filed.filter(is_awaited) else { return false };
+                filed.unconfirmed = None;
+                keep_latest(&mut filed.records, (stated, record));
+            }
+        }
+        true
+    }
+
     fn add_excerpt(&mut self, record: Option<EventId>, excerpt: Excerpt) {
         let key = (excerpt.incident, excerpt.host);
         if self.excerpts.get(&key).is_none_or(|kept| (kept.excerpt.rank(), kept.record) < (excerpt.rank(), record)) {
@@ -144,17 +165,16 @@ impl Ledger {
         }
         let mut recorded = Extent::of(&case);
         let mut records = BTreeMap::from_iter(record.map(|record| (record.log.node, (case.filing.stated, record))));
+        let unconfirmed = record.is_none().then_some(case.filing.stated);
         let mut case = case;
         for earlier in known.into_iter().filter_map(|id| self.take(id)) {
             case = case.joined(&earlier.case);
             recorded = recorded.max(earlier.recorded);
-            for (author, entry) in earlier.records {
-                records.entry(author).and_modify(|latest| *latest = entry.max(*latest)).or_insert(entry);
-            }
+            earlier.records.into_values().for_each(|entry| keep_latest(&mut records, entry));
         }
         case.label(&self.excerpts_of(&case), &self.inventory);
         let stated = case.filing.stated;
-        self.put(Filed { line: Line::of(&case.episode), case: Arc::new(case), recorded, records });
+        self.put(Filed { line: Line::of(&case.episode), case: Arc::new(case), recorded, records, unconfirmed });
         self.make_room(stated);
     }
 
@@ -323,6 +343,11 @@ impl Ledger {
         self.filed.values().map(|filed| &filed.case)
     }
 
+    pub(super) fn of_rule(&self, rule: &str) -> impl Iterator<Item = &Arc<Case>> {
+        let shelved = [&self.ongoing, &self.past].map(|shelf| shelf.by_rule.get(rule));
+        shelved.into_iter().flatten().flatten().map(|(_, id)| &self.filed[id].case)
+    }
+
     /// Returns the incidents with a sign of life since a time, the latest first.
     pub(super) fn active_since(&self, since: Timestamp) -> impl Iterator<Item = &Arc<Case>> {
         self.by_age.iter().rev().take_while(move |(at, _)| *at >= since).map(|(_, id)| &self.filed[id].case)
@@ -369,4 +394,8 @@ impl Ledger {
         let postponed = self.postponed.keys().filter_map(|(at, _, record)| Some((*at, (*record)?)));
         states.chain(excerpts).chain(postponed)
     }
+}
+
+fn keep_latest(by_author: &mut BTreeMap<NodeId, (Timestamp, EventId)>, entry @ (_, record): (Timestamp, EventId)) {
+    by_author.entry(record.log.node).and_modify(|latest| *latest = entry.max(*latest)).or_insert(entry);
 }

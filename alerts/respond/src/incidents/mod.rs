@@ -35,7 +35,7 @@ mod sites;
 mod view;
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use vigil_assets::Inventory;
@@ -69,7 +69,8 @@ pub struct Incidents {
     pub(crate) ledger: Ledger,
     actions: BTreeMap<ActionKey, Arc<Recorded>>,
     shares: Shares,
-    by_incident: BTreeMap<IncidentId, BTreeSet<ActionKey>>,
+    /// The actions on each name, in order.
+    by_incident: BTreeMap<IncidentId, VecDeque<Arc<Recorded>>>,
     /// The sent notifications of each thread, by their number in it. A record does not name all incidents of its thread.
     by_thread: BTreeMap<NoticeId, BTreeSet<(u32, ActionKey)>>,
     silences: Silences,
@@ -105,14 +106,18 @@ impl Incidents {
             self.drop_action(known.key());
         }
         self.act_on_silences(&recorded);
+        let recorded = Arc::new(recorded);
         for incident in incidents {
-            self.by_incident.entry(incident).or_default().insert(place);
+            let actions = self.by_incident.entry(incident).or_default();
+            if let Err(index) = actions.binary_search_by_key(&place, |known| known.key()) {
+                actions.insert(index, recorded.clone());
+            }
         }
         if let ActionKind::Sent(sent) = &recorded.action.kind {
             self.by_thread.entry(sent.thread).or_default().insert((sent.repeat, place));
         }
         self.shares.add(&recorded);
-        self.actions.insert(place, Arc::new(recorded));
+        self.actions.insert(place, recorded);
         if self.actions.len() > ACTIONS_MAX
             && let Some(displaced) = self.shares.next_to_drop()
         {
@@ -121,8 +126,9 @@ impl Incidents {
     }
 
     fn other_version(&self, incident: &IncidentId, action: &Action) -> Option<&Recorded> {
-        let from_then = self.by_incident.get(incident)?.range((action.at, FIRST_PLACE)..);
-        let mut simultaneous = from_then.take_while(|(at, _)| *at == action.at).map(|place| &*self.actions[place]);
+        let actions = self.by_incident.get(incident)?;
+        let from_then = actions.range(actions.partition_point(|known| known.action.at < action.at)..);
+        let mut simultaneous = from_then.map(Arc::as_ref).take_while(|known| known.action.at == action.at);
         simultaneous.find(|known| known.action.is_version_of(action))
     }
 
@@ -224,7 +230,13 @@ impl Incidents {
         let Some(recorded) = self.actions.remove(&place) else { return };
         self.shares.remove(&recorded);
         for incident in recorded.action.incidents() {
-            remove_from(&mut self.by_incident, &incident, &place);
+            let Some(actions) = self.by_incident.get_mut(&incident) else { continue };
+            if let Ok(index) = actions.binary_search_by_key(&place, |known| known.key()) {
+                actions.remove(index);
+            }
+            if actions.is_empty() {
+                self.by_incident.remove(&incident);
+            }
         }
         if let ActionKind::Sent(sent) = &recorded.action.kind {
             remove_from(&mut self.by_thread, &sent.thread, &(sent.repeat, place));
@@ -234,6 +246,11 @@ impl Incidents {
     /// Returns the cases, ordered by id.
     pub fn cases(&self) -> impl ExactSizeIterator<Item = &Arc<Case>> {
         self.ledger.cases()
+    }
+
+    /// Returns the cases of one rule.
+    pub fn cases_of(&self, rule: &str) -> impl Iterator<Item = &Arc<Case>> {
+        self.ledger.of_rule(rule)
     }
 
     /// Returns the case with this id or alias.
@@ -293,19 +310,16 @@ impl Incidents {
 
     /// Returns the actions on an incident, under any of its ids, in order.
     fn about(&self, names: &[IncidentId]) -> impl Iterator<Item = &Arc<Recorded>> {
-        let mut places: Vec<&ActionKey> =
-            names.iter().filter_map(|name| self.by_incident.get(name)).flatten().collect();
-        if names.len() > 1 {
-            places.sort_unstable();
-            places.dedup();
+        let of_names = names.iter().filter_map(|name| self.by_incident.get(name));
+        let mut merged = self.decisions_of_sole_site(names);
+        // Every evaluation asks this several times for each incident, and most have one name.
+        if names.len() == 1 && merged.is_empty() {
+            return of_names.last().into_iter().flatten().chain(merged);
         }
-        let mut actions: Vec<_> = places.into_iter().filter_map(|place| self.actions.get(place)).collect();
-        let of_site = self.decisions_of_sole_site(names);
-        if !of_site.is_empty() {
-            actions.extend(of_site);
-            actions.sort_by_key(|recorded| recorded.key());
-        }
-        actions.into_iter()
+        merged.extend(of_names.flatten());
+        merged.sort_by_key(|recorded| recorded.key());
+        merged.dedup_by_key(|recorded| recorded.key());
+        None.into_iter().flatten().chain(merged)
     }
 
     /// Returns the users' decisions, except those further in the future than the allowed clock skew: they would

@@ -54,7 +54,7 @@ impl Case {
     /// Returns the channel whose refusal or outage it reports.
     pub(crate) fn broken_channel(&self) -> Option<&str> {
         let is_about_channel = [REFUSED_RULE, DOWN_RULE].contains(&self.episode.rule.as_str());
-        self.labels.get("receiver").filter(|_| is_about_channel).map(String::as_str)
+        if is_about_channel { self.labels.get("receiver").map(String::as_str) } else { None }
     }
 
     /// There is one such incident per receiver and day.

@@ -233,6 +233,9 @@ impl Notifier {
         self.follow_clock(now);
         match input {
             Input::Proposal(proposal) => self.propose(*proposal, now),
+            // Its own entries have counted since it made them.
+            Input::Entry(record, entry)
+                if record.log.node == self.me && self.incidents.ledger.confirm(record, &entry) => {}
             Input::Entry(record, entry) => self.enter(Some(record), entry, now),
             Input::Action(recorded) => {
                 self.note_action_on_incidents(&recorded, now);

@@ -43,6 +43,7 @@ use vigil_crdt::StoreError;
 use vigil_crdt::control::Erasures;
 use vigil_model::{Class, LogId, Timestamp};
 use vigil_respond::alerts::truncated;
+use vigil_respond::channel::Receiver;
 use vigil_respond::limits::NOTICE_LINE_BYTES_MAX;
 use vigil_respond::registrar::Proposal;
 use vigil_respond::{Action, ActionKind, Case, Effect, Entry, Handovers, Input, Notice, Notifier, Status};
@@ -336,11 +337,10 @@ impl Responder {
                 }
                 Effect::Send { receiver, first, id, mut notice } => {
                     self.add_links(&mut notice);
-                    notice.line = self.quoted_line(&notice);
-                    notice.members.iter_mut().for_each(|member| member.line = self.quoted_line(member));
+                    let receivers = self.context.state.alerting.receivers();
+                    self.add_lines(&mut notice, receivers.resolve(&receiver).ok().map(|(channel, _)| channel));
                     notice.acknowledge_url = self.acknowledge_url(&notice, &receiver);
                     let courier = self.context.state.courier.clone();
-                    let receivers = self.context.state.alerting.receivers();
                     delivery::deliver(receivers, courier, receiver, id, *notice, first, &self.context.calls);
                 }
             }
@@ -365,16 +365,27 @@ impl Responder {
         notice.members.iter_mut().for_each(|member| self.add_links(member));
     }
 
-    /// The line is read for each notification and never stored, so that erasing its event leaves nothing of it.
-    fn quoted_line(&self, notice: &Notice) -> Option<String> {
-        let is_wanted = self.notifier.settings().quote_lines.unwrap_or_else(|| self.context.quotes_lines_by_default());
+    /// Lines are read for each notification and never stored, so that erasing an event leaves nothing of it.
+    fn add_lines(&self, notice: &mut Notice, channel: Option<&Receiver>) {
+        if !self.notifier.settings().quote_lines.unwrap_or_else(|| self.context.quotes_lines_by_default()) {
+            return;
+        }
+        let replica = LocalReplica::new(&self.context);
+        let reader = EventReader::new(&self.rules, &replica);
+        notice.line = self.quoted_line(notice, &reader);
+        if channel.is_some_and(Receiver::details_each_incident) {
+            notice.members.iter_mut().for_each(|member| member.line = self.quoted_line(member, &reader));
+        }
+    }
+
+    fn quoted_line(&self, notice: &Notice, reader: &EventReader<'_>) -> Option<String> {
         // The evidence of an absence is what came before it.
         let is_about_events = self.rules.rule(&notice.rule).is_some() && notice.count > 0;
-        if !is_wanted || !is_about_events || notice.status != Status::Firing || notice.is_bundle {
+        if !is_about_events || notice.status != Status::Firing || notice.is_bundle {
             return None;
         }
         let events = self.notifier.memory().events_to_quote(notice.incidents.first()?);
-        let line = EventReader::new(&self.rules, &LocalReplica::new(&self.context)).line(&events)?;
+        let line = reader.line(&events)?;
         Some(truncated(&line, NOTICE_LINE_BYTES_MAX).to_owned())
     }
 

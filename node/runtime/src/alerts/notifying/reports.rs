@@ -117,7 +117,8 @@ impl Responder {
         };
         let is_open =
             |id: &IncidentId| self.notifier.incident(id, now).is_some_and(|(incident, _)| !incident.state.is_over());
-        let unended = self.notifier.memory().cases().filter(|case| case.ending.end().is_none());
+        let cases = MemberProblem::ALL.into_iter().flat_map(|problem| self.notifier.memory().cases_of(problem.rule()));
+        let unended = cases.filter(|case| case.ending.end().is_none());
         unended.filter_map(|case| about(case)).filter(|(id, _)| is_open(id)).collect()
     }
 }
