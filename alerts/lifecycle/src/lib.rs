@@ -19,13 +19,23 @@ use vigil_model::Timestamp;
 pub use self::missing_data::{Footing, Gap, Lack, Shortage};
 pub use self::timing::Timing;
 
-/// How some recent events of an episode have come in.
+/// How some events have come in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Arrival {
     /// They had all reached a node by this time.
     pub by: Timestamp,
-    /// How long the slowest of them took.
-    pub delay_ms: i64,
+    /// The seconds that the slowest of them took.
+    pub delay_s: u32,
+}
+
+impl Arrival {
+    pub fn joined(self, other: Arrival) -> Arrival {
+        Arrival { by: self.by.max(other.by), delay_s: self.delay_s.max(other.delay_s) }
+    }
+
+    pub fn delay_ms(self) -> i64 {
+        i64::from(self.delay_s) * 1_000
+    }
 }
 
 /// What a source observes.

@@ -68,7 +68,8 @@ fn renaming_or_disabling_the_person_on_call_warns_at_once() {
         let contacts = json!({"methods": [{"via": "gateway", "address": ADDRESS}]});
         ada.ok("PUT", &format!("/v1/oncall/contacts/{name}"), &contacts);
     }
-    activate("schedules/rota", "{zone: UTC, layers: [{start: 2020-01-01, people: [ben]}]}");
+    let rota = "{zone: UTC, layers: [{start: 2020-01-01, people: [ben]}]}";
+    ada.ok("PUT", "/v1/documents/schedules/rota", &json!({ "text": rota }));
     activate("policies/night", "steps: [{schedule: rota}, {person: cy}]\nlast_resort: {receiver: gateway}\n");
     activate("routes/all", "policy: night\n");
 

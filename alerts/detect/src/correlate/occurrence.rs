@@ -36,8 +36,8 @@ impl Occurrence {
     }
 
     pub(super) fn arrival(&self) -> Option<Arrival> {
-        let delay_ms = i64::from(self.delay_s?) * 1_000;
-        Some(Arrival { by: self.time.plus_millis(delay_ms), delay_ms })
+        let delay_s = self.delay_s?;
+        Some(Arrival { by: self.time.plus_millis(i64::from(delay_s) * 1_000), delay_s })
     }
 
     /// Merges another occurrence of the same event. They differ only if aliases name different fields; then the rule that

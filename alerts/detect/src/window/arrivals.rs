@@ -22,8 +22,8 @@ const RECENT_WINDOWS: i64 = 16;
 pub(super) struct Arrivals {
     /// One for each host and node.
     senders: Vec<Sender>,
-    /// The greatest delay in seconds, for each window with events that were not punctual.
-    delays: BTreeMap<i64, u32>,
+    /// For each window with events that were not punctual.
+    late: BTreeMap<i64, Arrival>,
     /// The last window that a member of release 0.2 has counted. It names neither hosts nor delays.
     last_undescribed: Option<i64>,
 }
@@ -52,12 +52,12 @@ impl Sender {
 
 impl Arrivals {
     pub(super) fn add(&mut self, number: i64, partial: &Partial) {
-        match partial.delay_s {
+        match partial.arrival {
             None => self.last_undescribed = self.last_undescribed.max(Some(number)),
-            Some(delay_s) if delay_s <= PUNCTUAL_S => {}
-            Some(delay_s) => {
-                let worst = self.delays.entry(number).or_default();
-                *worst = delay_s.max(*worst);
+            Some(arrival) if arrival.delay_s <= PUNCTUAL_S => {}
+            Some(arrival) => {
+                let known = self.late.entry(number).or_insert(arrival);
+                *known = known.joined(arrival);
             }
         }
         partial.examples.iter().for_each(|example| self.add_example(number, *example));
@@ -97,30 +97,25 @@ impl Arrivals {
         }
     }
 
-    /// Returns how the events of the last of these windows came in. `last_event` is the latest time in a window.
-    pub(super) fn recent(&self, windows: RangeInclusive<i64>, last_event: impl Fn(i64) -> Timestamp) -> Vec<Arrival> {
+    /// Returns how the events of the last of these windows came in. `last_event` is the time of the latest one.
+    pub(super) fn recent(&self, windows: RangeInclusive<i64>, last_event: Timestamp) -> Vec<Arrival> {
         let (first, last) = windows.into_inner();
         if self.last_undescribed >= Some(last) {
             return Vec::new();
         }
-        let late = self.delays.range(first.max(last.saturating_sub(RECENT_WINDOWS))..=last);
-        // Of the punctual windows, the last one has arrived last.
-        let punctual = (!self.delays.contains_key(&last)).then_some((&last, &0));
-        let arrival = |(number, delay_s): (&i64, &u32)| Arrival {
-            by: last_event(*number).plus_millis(i64::from(PUNCTUAL_S.max(*delay_s)) * 1_000),
-            delay_ms: i64::from(*delay_s) * 1_000,
-        };
-        late.chain(punctual).map(arrival).collect()
+        let punctual = Arrival { by: last_event.plus_millis(i64::from(PUNCTUAL_S) * 1_000), delay_s: 0 };
+        let late = self.late.range(first.max(last.saturating_sub(RECENT_WINDOWS))..=last);
+        late.map(|(_, arrival)| *arrival).chain([punctual]).collect()
     }
 
     /// Evicts what concerns the windows before `number`.
     pub(super) fn forget(&mut self, number: i64) {
-        self.delays = self.delays.split_off(&number);
+        self.late = self.late.split_off(&number);
         self.senders.retain(|sender| sender.last >= number);
     }
 
     /// Returns its approximate heap size in bytes.
     pub(super) fn weight(&self) -> usize {
-        size_of_val(&self.senders[..]) + tree(self.delays.len(), size_of::<(i64, u32)>())
+        size_of_val(&self.senders[..]) + tree(self.late.len(), size_of::<(i64, Arrival)>())
     }
 }

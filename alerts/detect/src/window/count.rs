@@ -9,6 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use vigil_lifecycle::Arrival;
 use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
 use vigil_model::{EventId, GroupKey, LogId, Timestamp};
 use vigil_query::Fields;
@@ -71,7 +72,7 @@ struct Counter {
     reported_count: u64,
     /// Whether the reported events alone decide the window.
     reported_decides: bool,
-    delay_s: u32,
+    arrival: Arrival,
     /// The hosts of its events, unless the rule keeps hosts apart.
     hosts: BTreeSet<GroupKey>,
     /// The examples of the hosts that no partial has named yet.
@@ -130,6 +131,7 @@ impl Counts {
             return;
         }
         let example = Example { host: if *is_per_host { GroupKey::default() } else { host(event) }, event: id };
+        let arrival = Arrival { by: received, delay_s: delay_s(time, received) };
         let counter = self.counters.entry(key).or_insert_with(|| Counter {
             from: seq,
             tally: Tally::new(timed_event.time, gather.nothing()),
@@ -138,12 +140,12 @@ impl Counts {
             reported_at: received,
             reported_count: 0,
             reported_decides: false,
-            delay_s: 0,
+            arrival,
             hosts: BTreeSet::new(),
             new_examples: Vec::new(),
             last_example: example,
         });
-        counter.delay_s = counter.delay_s.max(delay_s(time, received));
+        counter.arrival = counter.arrival.joined(arrival);
         counter.last_example = example;
         if !is_per_host && counter.hosts.len() <= EXAMPLES_MAX && counter.hosts.insert(example.host) {
             counter.new_examples.push(example);
@@ -246,7 +248,7 @@ impl Counter {
             upto,
             tally: self.tally.clone(),
             timeline: self.timeline.clone(),
-            delay_s: Some(self.delay_s),
+            arrival: Some(self.arrival),
             examples,
         }
     }

@@ -3,6 +3,7 @@
 //! Only a log's author counts it. Of two partials that differ only in their aggregate, the one with the higher count
 //! wins, so the result is a function of the set of partials.
 
+use vigil_lifecycle::Arrival;
 use vigil_model::{GroupKey, LogId, Timestamp};
 
 use super::tally::Tally;
@@ -31,8 +32,8 @@ pub struct Partial {
     /// The aggregate of the events.
     pub tally: Tally,
     pub timeline: Timeline,
-    /// Seconds that the latest of the events took to reach the node. Members of release 0.2 do not say.
-    pub delay_s: Option<u32>,
+    /// How the events have reached the node. Members of release 0.2 do not say.
+    pub arrival: Option<Arrival>,
     /// The last event, and one of each host that no earlier partial with this `log` and `from` has named.
     pub examples: Vec<Example>,
 }

@@ -14,6 +14,7 @@
 //! - `window.tally` (bytes): see below
 //! - `window.timeline` (bytes): only for a sliding rule; see below
 //! - `window.delay_s` (integer): the most seconds from an event's time until the node received it; absent in release 0.2
+//! - `window.received` (time): when the node received the last event; also absent there
 //! - `window.examples` (bytes): for some events, the hash of the host 16 ‖ varint seq ‖ varint offset; also absent there
 //!
 //! It contains no event values. Hashes are those of `GroupKey` (BLAKE3 under `vigil group v1`), so a guessed value can
@@ -55,6 +56,7 @@
 //! each of four varints: the key (the number of a slice, or the hash of a value) ‖ milliseconds from the start of the
 //! window to its first event ‖ milliseconds from there to its last ‖ its count or sum, an f64 with its bytes reversed.
 
+use vigil_lifecycle::Arrival;
 use vigil_model::{
     Class, Epoch, EventId, GroupKey, LogId, NodeId, Reader, Record, RecordBuilder, Records, Timestamp, Value,
     put_varint,
@@ -85,7 +87,8 @@ pub fn write_partial(partial: &Partial, out: &mut Records) -> Result<(), WindowE
     if !partial.timeline.is_empty() {
         fields.push("window.timeline", Value::Bytes(&partial.timeline.encode()));
     }
-    if let Some(delay_s) = partial.delay_s {
+    if let Some(Arrival { by, delay_s }) = partial.arrival {
+        fields.push("window.received", Value::Time(by));
         fields.push("window.delay_s", Value::Int(delay_s.into()));
     }
     if !partial.examples.is_empty() {
@@ -126,9 +129,14 @@ fn read(record: &Record<'_>, author: NodeId) -> Result<Partial, &'static str> {
         upto,
         tally,
         timeline,
-        delay_s: seconds(record, "window.delay_s"),
+        arrival: arrival(record),
         examples: examples.ok_or("the examples are malformed")?,
     })
+}
+
+fn arrival(record: &Record<'_>) -> Option<Arrival> {
+    let Value::Time(by) = record.get("window.received")? else { return None };
+    Some(Arrival { by, delay_s: seconds(record, "window.delay_s")? })
 }
 
 fn pack_examples(examples: &[Example]) -> Vec<u8> {

@@ -88,7 +88,7 @@ impl Offer {
         if self.arrivals().is_empty() {
             return self.arrived();
         }
-        let timely = self.arrivals().iter().filter(|arrival| arrival.delay_ms <= settings.page_within);
+        let timely = self.arrivals().iter().filter(|arrival| arrival.delay_ms() <= settings.page_within);
         timely.map(|arrival| arrival.by).fold(self.episode().due, Timestamp::max).min(self.arrived())
     }
 
@@ -142,7 +142,7 @@ impl Offer {
 
     /// Returns the milliseconds that its recent events took to reach a node, if that is known.
     pub(super) fn delay(&self) -> Option<i64> {
-        self.arrivals().iter().map(|arrival| arrival.delay_ms).max()
+        self.arrivals().iter().map(|arrival| arrival.delay_ms()).max()
     }
 
     fn is_news(&self, facts: &Facts, settings: &Settings, now: Timestamp) -> bool {
