@@ -58,6 +58,7 @@ fn an_incident_that_outlasts_its_findings_stays_acknowledged_and_its_end_is_told
     scene.restart();
     scene.rest();
     assert_eq!(states(scene.site(), "errors"), [json!(["acknowledged", null])]);
+    assert_eq!(of_rule(scene.site(), "errors")[0]["taken_by"], json!([]), "the name has expired");
 
     decide(scene.site(), &of_rule(scene.site(), "errors")[0], "resolve");
     scene.wait_for_pages("errors", &["firing", "resolved"]);

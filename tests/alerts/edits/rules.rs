@@ -115,7 +115,7 @@ fn an_event_that_is_too_late_for_a_page_does_not_reopen_what_a_person_has_resolv
 fn an_event_that_is_too_late_for_a_page_does_not_reopen_what_an_edit_has_ended() {
     let scene = Scene::start(|_| ());
     scene.activate("errors", &errors_rule("when: count >= 1"));
-    (4..14).for_each(|minutes| scene.log("web-1", "error", 1, minutes * MINUTE));
+    (0..14).for_each(|minutes| scene.log("web-1", "error", 1, minutes * MINUTE));
     scene.wait_for_pages("errors", &["firing"]);
     scene.activate("errors", &errors_rule("when: count >= 100"));
     scene.wait_for_pages("errors", &["firing", "resolved"]);

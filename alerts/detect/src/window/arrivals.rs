@@ -24,6 +24,8 @@ pub(super) struct Arrivals {
     senders: Vec<Sender>,
     /// For each window with events that were not punctual.
     late: BTreeMap<i64, Arrival>,
+    /// The last window with punctual events, and when the last of those came in.
+    last_punctual: Option<(i64, Timestamp)>,
     /// The last window that a member of release 0.2 has counted. It names neither hosts nor delays.
     last_undescribed: Option<i64>,
 }
@@ -54,7 +56,9 @@ impl Arrivals {
     pub(super) fn add(&mut self, number: i64, partial: &Partial) {
         match partial.arrival {
             None => self.last_undescribed = self.last_undescribed.max(Some(number)),
-            Some(arrival) if arrival.delay_s <= PUNCTUAL_S => {}
+            Some(arrival) if arrival.delay_s <= PUNCTUAL_S => {
+                self.last_punctual = self.last_punctual.max(Some((number, arrival.by)));
+            }
             Some(arrival) => {
                 let known = self.late.entry(number).or_insert(arrival);
                 *known = known.joined(arrival);
@@ -97,15 +101,16 @@ impl Arrivals {
         }
     }
 
-    /// Returns how the events of the last of these windows came in. `last_event` is the time of the latest one.
-    pub(super) fn recent(&self, windows: RangeInclusive<i64>, last_event: Timestamp) -> Vec<Arrival> {
+    /// Returns how the events of the last of these windows came in.
+    pub(super) fn recent(&self, windows: RangeInclusive<i64>) -> Vec<Arrival> {
         let (first, last) = windows.into_inner();
         if self.last_undescribed >= Some(last) {
             return Vec::new();
         }
-        let punctual = Arrival { by: last_event.plus_millis(i64::from(PUNCTUAL_S) * 1_000), delay_s: 0 };
+        // If a later window has events, the punctual ones of these are no news.
+        let by = self.last_punctual.filter(|(number, _)| *number <= last).map_or(Timestamp::MIN, |(_, by)| by);
         let late = self.late.range(first.max(last.saturating_sub(RECENT_WINDOWS))..=last);
-        late.map(|(_, arrival)| *arrival).chain([punctual]).collect()
+        late.map(|(_, arrival)| *arrival).chain([Arrival { by, delay_s: 0 }]).collect()
     }
 
     /// Evicts what concerns the windows before `number`.

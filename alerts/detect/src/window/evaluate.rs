@@ -259,7 +259,7 @@ impl Windows {
         let first = plan.number(episode.from).min(last_with_events);
         let seen_until = if plan.only_grows { last } else { plan.number(plan.end_of_grace(last)) };
         let mut provenance = series.arrivals.provenance(first..=last_with_events, seen_until);
-        provenance.arrivals = series.arrivals.recent(first..=last_with_events, episode.to);
+        provenance.arrivals = series.arrivals.recent(first..=last_with_events);
         provenance.is_inherited = Some(last_with_events) <= series.inherited_until;
         if matches!(plan.window.test, WindowTest::New(..) | WindowTest::Rarest(..) | WindowTest::Outlier(..)) {
             // Only the events with the unusual values are its evidence.

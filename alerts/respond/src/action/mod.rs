@@ -183,12 +183,6 @@ impl Action {
         self.renewed.unwrap_or(self.at)
     }
 
-    /// Whether one of the two renews the other, or both renew the same action.
-    pub(crate) fn is_version_of(&self, other: &Action) -> bool {
-        let Action { at, by, note, kind, renewed } = self;
-        renewed.or(other.renewed).is_some() && (at, by, note, kind) == (&other.at, &other.by, &other.note, &other.kind)
-    }
-
     /// Returns the incidents that the action refers to.
     pub fn incidents(&self) -> Vec<IncidentId> {
         match &self.kind {

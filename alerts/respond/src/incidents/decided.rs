@@ -86,7 +86,8 @@ impl Decided {
             Decision::Acknowledge(until) => {
                 let mut people = self.acknowledged.take().map_or_else(Vec::new, |before| before.by);
                 people.retain(|person| person != by);
-                people.push(by.to_owned());
+                // A renewal names nobody.
+                people.extend((!by.is_empty()).then(|| by.to_owned()));
                 self.acknowledged = Some(Acknowledged { by: people, until: *until });
             }
             Decision::Unacknowledge => {

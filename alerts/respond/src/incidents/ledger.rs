@@ -334,6 +334,10 @@ impl Ledger {
         Some(&self.filed[self.ids.get(&name)?].case)
     }
 
+    pub(super) fn is_ongoing(&self, name: IncidentId) -> bool {
+        self.case(name).is_some_and(|case| case.ending.end().is_none())
+    }
+
     pub(crate) fn line_of(&self, name: IncidentId) -> Option<Line> {
         Some(self.filed[self.ids.get(&name)?].line)
     }

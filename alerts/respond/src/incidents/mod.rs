@@ -14,7 +14,8 @@
 //!    ends it, even if it is acknowledged. A decision dated more than 20 minutes ahead takes effect once it no longer is.
 //! 3. **Notified state.** For an incident and receiver, this is the `notify.sent` that reflects the newest change, not
 //!    the one with the latest clock time. A node that knows less sends nothing.
-//! 4. **Expiry.** Ended incidents and their actions are dropped when the records expire. Attempts and failures are dropped
+//! 4. **Expiry.** Ended incidents and their actions are dropped when the records expire, and what an ongoing one
+//!    rests on is [renewed](renewal) before that. Attempts and failures are dropped
 //!    after 30 days, and a silence with its ends 366 days after its creation. Beyond the [limits](crate::limits), the
 //!    rule with the most incidents and the member with the most actions lose their oldest. Of the silences, those that
 //!    end first are dropped.
@@ -28,6 +29,7 @@ mod labels;
 mod ledger;
 mod member_problem;
 mod record;
+mod renewal;
 mod reports;
 mod sent;
 mod shares;
@@ -59,7 +61,7 @@ pub use view::{Incident, State, TimelineEntry};
 use self::ledger::Ledger;
 use self::shares::Shares;
 use self::sites::SiteDecisions;
-use crate::action::{Action, ActionKey, ActionKind, Decision, Failure, NoticeRecord, Recorded};
+use crate::action::{ActionKey, ActionKind, Decision, Failure, Recorded};
 use crate::limits::{ACTIONS_MAX, recent_since};
 use crate::silence::{Signature, Silences};
 
@@ -92,22 +94,15 @@ impl Incidents {
         self.by_incident.contains_key(&name) || self.site_decisions.has_one_on(name)
     }
 
-    /// Adds an action. Duplicates are ignored, and a renewal replaces the record that it renews.
+    /// Adds an action. Duplicates are ignored.
     pub fn act(&mut self, recorded: Recorded) {
         let place = recorded.key();
         if self.actions.contains_key(&place) {
             return;
         }
-        let incidents = recorded.action.incidents();
-        if let Some(known) = incidents.first().and_then(|incident| self.other_version(incident, &recorded.action)) {
-            if (known.action.renewed, known.record) > (recorded.action.renewed, recorded.record) {
-                return;
-            }
-            self.drop_action(known.key());
-        }
         self.act_on_silences(&recorded);
         let recorded = Arc::new(recorded);
-        for incident in incidents {
+        for incident in recorded.action.incidents() {
             let actions = self.by_incident.entry(incident).or_default();
             if let Err(index) = actions.binary_search_by_key(&place, |known| known.key()) {
                 actions.insert(index, recorded.clone());
@@ -123,34 +118,6 @@ impl Incidents {
         {
             self.drop_action(displaced);
         }
-    }
-
-    fn other_version(&self, incident: &IncidentId, action: &Action) -> Option<&Recorded> {
-        let actions = self.by_incident.get(incident)?;
-        let from_then = actions.range(actions.partition_point(|known| known.action.at < action.at)..);
-        let mut simultaneous = from_then.map(Arc::as_ref).take_while(|known| known.action.at == action.at);
-        simultaneous.find(|known| known.action.is_version_of(action))
-    }
-
-    /// Returns the actions without which an ongoing incident would be paged again, or its end would not be told.
-    pub(crate) fn actions_in_force(&self, now: Timestamp) -> impl Iterator<Item = &Recorded> {
-        let mut in_force = BTreeMap::new();
-        for case in self.cases().filter(|case| case.ending.end().is_none()) {
-            let names = Vec::from_iter(case.names());
-            let open_threads = self.open_threads(&names, now);
-            // The first notification of a thread has the receiver's handle for it.
-            let holds_thread = |sent: &NoticeRecord| {
-                open_threads.iter().any(|(_, last)| last.thread == sent.thread && (sent.repeat == 0 || *last == sent))
-            };
-            let is_needed = |recorded: &&Arc<Recorded>| match &recorded.action.kind {
-                ActionKind::Incident(_, decision) => *decision != Decision::Note,
-                ActionKind::Sent(sent) => holds_thread(sent),
-                _ => false,
-            };
-            in_force.extend(self.about(&names).filter(is_needed).map(|it| (it.key(), it.as_ref())));
-        }
-        // The decisions of a restricted member must not come to pass for those of a full one.
-        in_force.into_values().filter(|recorded| self.actions.contains_key(&recorded.key()))
     }
 
     fn act_on_silences(&mut self, recorded: &Recorded) {
@@ -180,12 +147,12 @@ impl Incidents {
         let expired: Vec<ActionKey> = old.filter(has_expired).map(|recorded| recorded.key()).collect();
         expired.into_iter().for_each(|place| self.drop_action(place));
         self.silences.forget(now);
-        self.site_decisions.forget(oldest.min(recent));
+        self.site_decisions.forget(oldest.min(recent), |name| self.ledger.is_ongoing(name));
     }
 
     /// Whether an incident has this name, and no entry has ended it.
     pub(crate) fn is_ongoing(&self, name: IncidentId) -> bool {
-        self.ledger.case(name).is_some_and(|case| case.ending.end().is_none())
+        self.ledger.is_ongoing(name)
     }
 
     /// Returns the time and the id of every record that is needed to read all this again, apart from recent attempts.

@@ -48,8 +48,10 @@ impl SiteDecisions {
         has_changed
     }
 
-    pub(super) fn forget(&mut self, oldest: Timestamp) {
-        self.0.values_mut().for_each(|decisions| decisions.retain(|(_, (at, _)), _| *at >= oldest));
+    pub(super) fn forget(&mut self, oldest: Timestamp, is_ongoing: impl Fn(IncidentId) -> bool) {
+        for decisions in self.0.values_mut() {
+            decisions.retain(|(incident, (at, _)), _| *at >= oldest || is_ongoing(*incident));
+        }
         self.0.retain(|_, decisions| !decisions.is_empty());
     }
 }

@@ -180,7 +180,7 @@ impl Incidents {
             moments.push(TimelineEntry::LastEvidence(episode.to));
         }
         let mut steps: BTreeMap<Position, Vec<&StepRecord>> = BTreeMap::new();
-        for recorded in self.about(&incident.names) {
+        for recorded in self.about(&incident.names).filter(|recorded| recorded.action.renewed.is_none()) {
             if let ActionKind::Escalated(step) = &recorded.action.kind {
                 let shown = steps.entry(step.position).or_default();
                 if shown.iter().any(|earlier| step.repeats(earlier)) {

@@ -361,8 +361,9 @@ impl Notifier {
     }
 
     fn apply_action(&mut self, recorded: Recorded, now: Timestamp) {
-        // It says nothing about the present state of a receiver.
+        // A renewal says nothing about the present state of a receiver.
         if recorded.action.renewed.is_some() {
+            self.note_for_escalation(&recorded, now);
             return self.incidents.act(recorded);
         }
         let by_me = recorded.author() == self.me;

@@ -7,7 +7,7 @@ use vigil_assets::Inventory;
 use vigil_model::{EventId, IncidentId, Timestamp};
 
 use super::{Effect, Notifier};
-use crate::action::{Action, ActionKind, Recorded};
+use crate::action::{ActionKind, Recorded};
 use crate::incidents::{Case, Entry, Excerpt, Incident, Line};
 use crate::registrar::{BlindSpots, Changes, Context, DetectionProgress, Events, Proposal, Source, WatchedRules};
 
@@ -73,14 +73,19 @@ impl Notifier {
 
     /// Records again what ongoing incidents rest on, before it expires. Its author goes first.
     pub(super) fn renew_actions(&self, now: Timestamp, effects: &mut Vec<Effect>) {
-        // A member that stands by knows the actions of the others only in part.
-        let Some(retention) = self.registrar.facts.retention.filter(|_| self.cover.is_empty()) else { return };
+        // It may lack the decision that has withdrawn an acknowledgement.
+        let is_informed = self.catching_up_since.is_none() && self.roster.as_ref().is_some_and(|it| it.in_step);
+        let Some(retention) = self.registrar.facts.retention.filter(|_| is_informed) else { return };
         let is_due = |recorded: &&Recorded| {
-            let age = if recorded.author() == self.me { retention / 2 } else { retention / 4 * 3 };
-            recorded.action.recorded_at().plus(age) <= now
+            let is_older_than = |age| recorded.action.recorded_at().plus(age) <= now;
+            if recorded.author() == self.me {
+                is_older_than(retention / 2)
+            } else {
+                self.cover.is_empty() && is_older_than(retention / 4 * 3)
+            }
         };
         let due = self.incidents.actions_in_force(now).filter(is_due);
-        effects.extend(due.map(|recorded| Effect::Append(Action { renewed: Some(now), ..recorded.action.clone() })));
+        effects.extend(due.map(|recorded| Effect::Append(recorded.action.renewal(now))));
     }
 
     /// From now on, what began before the cluster's first entry is recorded as release 0.2 has listed it. Call it once the

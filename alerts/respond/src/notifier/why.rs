@@ -84,7 +84,8 @@ impl Notifier {
             State::Acknowledged(taken) => {
                 let until = taken.until.map_or_else(String::new, |until| format!(" until {until}"));
                 let names: Vec<String> = taken.by.iter().map(|by| self.settings.actor_name(by)).collect();
-                format!("It is acknowledged by {}{until}.", names.join(", "))
+                let by = if names.is_empty() { String::new() } else { format!(" by {}", names.join(", ")) };
+                format!("It is acknowledged{by}{until}.")
             }
             State::Resolved(Resolved { by, at, .. }) if !by.is_empty() => {
                 format!("{} resolved it at {at}.", self.settings.actor_name(by))

@@ -1,6 +1,6 @@
 //! Tests what a restricted member can decide, and when it notifies.
 
-use vigil_respond::{Action, ActionKind, Case, Cover, Decision, Effect, Input, Notifier, Silence, State};
+use vigil_respond::{Action, ActionKind, Case, Cover, Decision, Effect, Incidents, Input, Notifier, Silence, State};
 use vigil_turns::{Member, Roster};
 
 use crate::support::{START, after, case, contents, entries, node, one_receiver, record, recorded, settings};
@@ -40,6 +40,17 @@ fn a_decision_counts_only_while_all_evidence_is_from_its_author() {
     assert!(matches!(state(&hub), State::Acknowledged(_)));
     enter(&mut hub, Case { sole_site: None, ..of_shop() });
     assert_eq!(state(&hub), State::Open);
+}
+
+#[test]
+fn a_decision_of_a_site_lasts_as_long_as_its_incident() {
+    let mut incidents = Incidents::default();
+    crate::support::enter(&mut incidents, of_shop());
+    incidents.act(recorded(1, 0, decided(Decision::Acknowledge(None), 1)));
+    incidents.act_for_site(recorded(SHOP, 0, decided(Decision::Unacknowledge, 2)));
+    let now = after(90 * 86_400);
+    incidents.forget(after(60 * 86_400), now);
+    assert_eq!(incidents.all(now)[0].state, State::Open);
 }
 
 #[test]

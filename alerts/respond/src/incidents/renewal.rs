@@ -1,0 +1,50 @@
+//! Finds the actions that must be recorded again, because their incident lasts longer than findings are kept.
+//!
+//! Without its acknowledgement, a member that starts would page again. Without the notifications of its open threads,
+//! nobody would be told of its end. A renewal has the time of the action, so it changes nothing beside the original.
+
+use std::collections::BTreeMap;
+
+use vigil_model::Timestamp;
+
+use super::{Case, Incidents};
+use crate::action::{Action, ActionKind, Decision, Recorded};
+
+impl Incidents {
+    /// Returns the latest record of each action that an ongoing incident rests on.
+    pub(crate) fn actions_in_force(&self, now: Timestamp) -> impl Iterator<Item = &Recorded> {
+        let ongoing = self.cases().filter(|case| case.ending.end().is_none());
+        let in_force: BTreeMap<_, _> =
+            ongoing.flat_map(|case| self.in_force_for(case, now)).map(|recorded| (recorded.key(), recorded)).collect();
+        // The decisions of a restricted member must not come to pass for those of a full one. It renews them itself.
+        in_force.into_values().filter(|recorded| self.actions.contains_key(&recorded.key()))
+    }
+
+    fn in_force_for(&self, case: &Case, now: Timestamp) -> Vec<&Recorded> {
+        let names = Vec::from_iter(case.names());
+        let latest = |is_wanted: &dyn Fn(&ActionKind) -> bool| {
+            let wanted = self.about(&names).filter(|recorded| is_wanted(&recorded.action.kind));
+            wanted.max_by_key(|recorded| (recorded.action.at, recorded.action.renewed)).map(AsRef::as_ref)
+        };
+        let mut in_force = Vec::new();
+        if self.decided(case, now).acknowledged.is_some() {
+            in_force.extend(latest(&|kind| matches!(kind, ActionKind::Incident(_, Decision::Acknowledge(_)))));
+        }
+        for (_, last) in self.open_threads(&names, now) {
+            // The first notification of a thread has the receiver's handle for it.
+            for notice in [last.thread, last.notice] {
+                let is_sent = |kind: &ActionKind| matches!(kind, ActionKind::Sent(it) if it.notice == notice && it.via == last.via);
+                in_force.extend(latest(&is_sent));
+            }
+        }
+        in_force
+    }
+}
+
+impl Action {
+    /// Returns its renewal. That has no name and no words of a person, which would otherwise escape their erasure.
+    pub(crate) fn renewal(&self, now: Timestamp) -> Action {
+        let handle = if matches!(self.kind, ActionKind::Sent(_)) { self.note.as_str() } else { "" };
+        Action { renewed: Some(now), ..Action::new(self.at, "", handle, self.kind.clone()) }
+    }
+}
