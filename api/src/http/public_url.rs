@@ -5,6 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use axum::extract::Request;
 use axum::http::HeaderMap;
 use vigil_net::Network;
+use vigil_net::host::without_port;
 
 use crate::app::App;
 use crate::auth::access::Connection;
@@ -74,6 +75,26 @@ pub(crate) fn link(app: &App, request: &Request, path: &str) -> String {
     let scheme = if is_https(app, request.headers()) { "https" } else { "http" };
     let host = host(request.uri(), request.headers()).unwrap_or_else(|| "localhost".to_owned());
     format!("{scheme}://{host}{path}")
+}
+
+/// Returns the host and the port that the client has addressed. An IPv6 address keeps its brackets.
+pub(crate) fn host_and_port(app: &App, request: &Request) -> (String, u16) {
+    let named = host(request.uri(), request.headers()).unwrap_or_else(|| "localhost".to_owned());
+    if let Some((host, port)) = split_port(&named) {
+        return (host.to_owned(), port);
+    }
+    // Some proxies pass on the host without its port.
+    let public_port = app.options.public.as_ref().and_then(|public| {
+        let is_addressed = public.host_name().eq_ignore_ascii_case(without_port(&named));
+        if is_addressed { split_port(public.origin()) } else { None }
+    });
+    let usual_port = if is_https(app, request.headers()) { 443 } else { 80 };
+    (named, public_port.map_or(usual_port, |(_, port)| port))
+}
+
+fn split_port(address: &str) -> Option<(&str, u16)> {
+    let (front, port) = address.rsplit_once(':')?;
+    Some((front, port.parse().ok()?))
 }
 
 #[cfg(test)]

@@ -25,8 +25,9 @@ const AROUND_NAMES: [(&str, &str); 3] =
 pub(crate) fn resolve(mut request: Request) -> Request {
     let path = request.uri().path();
     let escaped = with_escaped_name(path);
-    let target = target(path).or(escaped.as_deref()).and_then(|path| with_path(request.uri(), path));
-    if let Some(uri) = target {
+    let target = target(path).or(escaped.as_deref());
+    let of_index = with_escaped_index(target.unwrap_or(path));
+    if let Some(uri) = of_index.as_deref().or(target).and_then(|path| with_path(request.uri(), path)) {
         *request.uri_mut() = uri;
     }
     request
@@ -38,6 +39,14 @@ fn with_escaped_name(path: &str) -> Option<String> {
         let name = path.strip_prefix(start)?.strip_suffix(end)?;
         Some(format!("{start}{}{end}", name.replace('/', "%2F")))
     })
+}
+
+/// The router would give `/status/_bulk` to `/status/{page}`. With its first letter escaped, the name fits only `{index}`.
+fn with_escaped_index(path: &str) -> Option<String> {
+    let (index, action) = path.strip_prefix('/')?.split_once('/')?;
+    let first = index.bytes().next()?;
+    let is_for_index = first.is_ascii_alphabetic() && matches!(action, "_bulk" | "_doc");
+    is_for_index.then(|| format!("/%{first:02X}{}/{action}", &index[1..]))
 }
 
 fn target(path: &str) -> Option<&str> {

@@ -172,9 +172,6 @@ async fn the_handshake() {
         assert_eq!(send(&node, "GET", path, "").await.json()["license"]["type"], "basic");
     }
     assert_eq!(send(&node, "GET", "/_cluster/health?wait_for_status=yellow", "").await.json()["status"], "green");
-    for path in ["/_nodes/http", "/_nodes/_all/http"] {
-        assert_eq!(send(&node, "GET", path, "").await.json()["nodes"], json!({}));
-    }
     for path in [
         "/_ilm/policy/p",
         "/_index_template/t",
@@ -192,11 +189,49 @@ async fn the_handshake() {
     assert_eq!(send(&node, "PUT", "/filebeat-8", "{}").await.json()["index"], "filebeat-8");
 }
 
+/// The Ruby client replaces its addresses with the listed ones, unless host, port and attributes are the same.
 #[tokio::test]
-async fn our_own_paths_are_no_indexes() {
+async fn a_sniffing_client_gets_the_address_that_it_has_used() {
+    let node = Node::new(Script::default());
+    for (host, scheme, address) in [
+        ("127.0.0.1:8080", "http", "127.0.0.1:8080"),
+        ("localhost", "http", "localhost:80"),
+        ("localhost", "https", "localhost:443"),
+        ("[::1]:9200", "http", "[::1]/[::1]:9200"),
+        ("[::1]", "http", "[::1]/[::1]:80"),
+    ] {
+        for path in ["/_nodes/http", "/_nodes/_all/http"] {
+            let request = Request::get(path).header("host", host).header("x-forwarded-proto", scheme);
+            let answer = node.send(request.body(Body::empty()).expect("a request")).await.json();
+            let nodes: Vec<&Value> = answer["nodes"].as_object().expect("a map").values().collect();
+            assert_eq!(nodes.len(), 1, "{answer}");
+            assert_eq!(nodes[0]["http"]["publish_address"], address);
+            assert_eq!(nodes[0].get("attributes"), None);
+        }
+    }
+}
+
+#[tokio::test]
+async fn an_index_may_be_named_like_one_of_our_paths() {
+    let node = Node::new(Script::default());
+    for index in ["api", "metrics", "status", "ack", "v1"] {
+        for prefix in ["", "/elastic"] {
+            let path = format!("{prefix}/{index}/_bulk");
+            let answer = send(&node, "POST", &path, "{\"create\":{}}\n{\"message\":\"a\"}\n").await;
+            assert_eq!(answer.json()["items"][0]["create"]["_index"], index, "{path}");
+        }
+        for (method, rest) in [("POST", "_doc"), ("PUT", "_doc/7"), ("PUT", "_create/8")] {
+            let answer = send(&node, method, &format!("/{index}/{rest}"), "{\"message\":\"a\"}").await;
+            assert_eq!((answer.status.as_u16(), &answer.json()["_index"]), (201, &json!(index)), "{rest}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn mistyped_paths_are_no_indexes() {
     let node = Node::new(Script::default());
     let body = "{\"create\":{}}\n{\"message\":\"a\"}\n";
-    for path in ["/v1/_bulk", "/loki/_bulk", "/_nothing/_bulk", "/metrics/_doc", "/select/_doc"] {
+    for path in ["/_nothing/_bulk", "/_nothing/_doc", "/loki/events", "/select/events"] {
         assert_eq!(node.post(path, &[], body).await.status, 404, "{path}");
     }
     for method in ["HEAD", "PUT"] {

@@ -15,7 +15,7 @@ use vigil_ingest::protocols::bulk;
 use super::filter::Filter;
 use super::repeats::deliver_new;
 use super::response::{End, ends, write};
-use super::{elastic_error, index_of, usual};
+use super::{check_index, elastic_error, usual};
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
@@ -86,7 +86,7 @@ async fn bulk_of_index(
     Path(index): Path<String>,
     request: Request,
 ) -> Result<Response, Failure> {
-    index_of(&app, &index)?;
+    check_index(&index)?;
     take(&app, Some(index), request).await
 }
 

@@ -12,7 +12,7 @@ use vigil_ingest::protocols::bulk::{self, Outcome};
 
 use super::errors::error;
 use super::repeats::deliver_new;
-use super::{elastic_error, index_of, usual};
+use super::{check_ambiguous_index, check_index, elastic_error, usual};
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
@@ -45,7 +45,7 @@ pub(super) fn routes(api: &mut Routes) {
         op.with(describe_document);
     });
     // The mapping type that rsyslog uses unless it is told to send in bulk.
-    api.post("/{index}/events", Need::Write, document, |op| {
+    api.post("/{index}/events", Need::Write, event, |op| {
         op.id("elasticEvent").summary("Elasticsearch: ingest one event at rsyslog's default path");
         op.with(describe_document);
     });
@@ -85,6 +85,11 @@ async fn document(
     take(&app, index, None, request).await
 }
 
+async fn event(State(app): State<Arc<App>>, Path(index): Path<String>, request: Request) -> Result<Response, Failure> {
+    check_ambiguous_index(&app, &index)?;
+    take(&app, index, None, request).await
+}
+
 async fn document_of_id(
     State(app): State<Arc<App>>,
     Path((index, id)): Path<(String, String)>,
@@ -94,7 +99,7 @@ async fn document_of_id(
 }
 
 async fn take(app: &Arc<App>, index: String, id: Option<String>, request: Request) -> Result<Response, Failure> {
-    index_of(app, &index)?;
+    check_index(&index)?;
     let (parts, body) = request.into_parts();
     let (intake, body) = Intake::open(app, InputKind::Elastic, &parts, body, usual()).await?;
     let of_path = index.clone();

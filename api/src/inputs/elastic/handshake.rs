@@ -6,19 +6,19 @@
 
 use std::sync::Arc;
 
-use axum::extract::{Path, State};
+use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::json;
 use vigil_backend::mask_secrets;
 
-use super::{elastic_error, index_of, sign};
+use super::{check_ambiguous_index, elastic_error, sign};
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::reply;
 use crate::http::routes::Routes;
+use crate::http::{public_url, reply};
 use crate::schemas::{AnyObject, Operation};
 
 /// The Elasticsearch version that is reported. Older Beats refuse a server that is older than they are.
@@ -43,7 +43,7 @@ pub(super) fn routes(api: &mut Routes) {
         op.with(fixed_response);
     });
     api.get("/_nodes/{*what}", Need::Nothing, nodes, |op| {
-        op.id("elasticNodes").summary("Elasticsearch: list no nodes, so that sniffing clients keep their address");
+        op.id("elasticNodes").summary("Elasticsearch: list one node, at the address that the client has used");
         op.with(fixed_response);
     });
     // GET is public, so that clients can probe the server.
@@ -168,11 +168,22 @@ async fn health() -> Response {
     reply::json(StatusCode::OK, &health)
 }
 
-/// Reports no nodes, because a sniffing client would switch to a listed address instead of the one that reached this
-/// node.
-async fn nodes() -> Response {
-    let total = json!({ "total": 0, "successful": 0, "failed": 0 });
-    reply::json(StatusCode::OK, &json!({ "_nodes": total, "cluster_name": NAME, "nodes": {} }))
+/// Lists the address that the client has used. A sniffing client replaces its addresses with the listed ones, even with
+/// none, and may be unable to reach any other address of this node.
+async fn nodes(State(app): State<Arc<App>>, request: Request) -> Response {
+    let (host, port) = public_url::host_and_port(&app, &request);
+    // The Ruby client strips the brackets of an IPv6 address, unless it is given as the name in `name/address:port`.
+    let address = if host.starts_with('[') { format!("{host}/{host}:{port}") } else { format!("{host}:{port}") };
+    // With `attributes`, that client would take it for another node, and forget its path and its credentials.
+    let node = json!({
+        "name": NAME,
+        "host": host,
+        "version": VERSION,
+        "roles": ["data", "ingest", "master"],
+        "http": { "publish_address": address },
+    });
+    let total = json!({ "total": 1, "successful": 1, "failed": 0 });
+    reply::json(StatusCode::OK, &json!({ "_nodes": total, "cluster_name": NAME, "nodes": { NAME: node } }))
 }
 
 /// `GET /_cat/templates/{name}`: Beats up to 7.17 look here for the name of their template before they send.
@@ -191,13 +202,13 @@ async fn acknowledged() -> Response {
 
 /// `HEAD /{index}`: every index exists.
 async fn exists(State(app): State<Arc<App>>, Path(index): Path<String>) -> Result<Response, Failure> {
-    index_of(&app, &index)?;
+    check_ambiguous_index(&app, &index)?;
     Ok(StatusCode::OK.into_response())
 }
 
 /// `PUT /{index}`.
 async fn create(State(app): State<Arc<App>>, Path(index): Path<String>) -> Result<Response, Failure> {
-    index_of(&app, &index)?;
+    check_ambiguous_index(&app, &index)?;
     let answer = json!({ "acknowledged": true, "shards_acknowledged": true, "index": mask_secrets(&index) });
     Ok(reply::json(StatusCode::OK, &answer))
 }

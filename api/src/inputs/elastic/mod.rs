@@ -59,10 +59,12 @@ fn usual() -> Asked {
     Asked { times: names(&["@timestamp"]), messages: names(&["message", "log", "_msg"]), ..Asked::default() }
 }
 
-/// Rejects an index name that starts with `_` or collides with the first segment of another route.
-fn index_of(app: &App, index: &str) -> Result<(), Failure> {
-    match index.starts_with('_') || app.needs.begins_with(index) {
-        true => Err(Failure::UnknownPath(format!("/{index}"))),
-        false => Ok(()),
-    }
+/// Rejects an index name that starts with `_`, as the paths of Elasticsearch's other features do.
+fn check_index(index: &str) -> Result<(), Failure> {
+    if index.starts_with('_') { Err(Failure::UnknownPath(format!("/{index}"))) } else { Ok(()) }
+}
+
+/// Also rejects the first segment of another route. `/v1` and `/loki/events` are more likely mistakes than indexes.
+fn check_ambiguous_index(app: &App, index: &str) -> Result<(), Failure> {
+    if app.needs.begins_with(index) { Err(Failure::UnknownPath(format!("/{index}"))) } else { check_index(index) }
 }
