@@ -84,3 +84,12 @@ async fn the_key_is_a_token_wherever_it_stands() {
     let audits = serde_json::to_string(&node.fake.audits()).expect("JSON");
     assert!(audits.contains("/v1/input/***") && !audits.contains("wrong-secret"), "{audits}");
 }
+
+/// The agent sends its top-level key to Datadog, with everything that is not a log.
+#[test]
+fn the_guide_gives_the_token_only_to_the_logs() {
+    let guide = include_str!("../../../docs/guides/agents.md");
+    let recipe = guide.split("```").find(|block| block.contains("logs_dd_url")).expect("the guide has a recipe");
+    let (general, of_logs) = recipe.split_once("logs_config:").expect("it has a section for logs");
+    assert!(!general.contains("SECRET") && of_logs.contains("api_key: SECRET"), "{recipe}");
+}
