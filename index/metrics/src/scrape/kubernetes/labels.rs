@@ -37,6 +37,17 @@ impl MetaLabels {
         }
     }
 
+    pub(super) fn add_load_balancer(&mut self, service: &Object) {
+        let ingress = service.status.load_balancer.ingress.iter();
+        let assigned: Vec<&str> = ingress.map(|ingress| ingress.ip.as_str()).filter(|ip| !ip.is_empty()).collect();
+        if let Some(first) = assigned.first() {
+            self.set("service_loadbalancer_ip", first);
+            self.set("service_loadbalancer_ips", &format!(",{},", assigned.join(",")));
+        }
+        // Kubernetes has deprecated this field, so it is usually empty.
+        self.set("service_loadbalancer_ip", &service.spec.load_balancer_ip);
+    }
+
     pub(super) fn add_pod(&mut self, pod: &Object) {
         self.add_object("pod", pod);
         self.set("pod_uid", &pod.metadata.uid);

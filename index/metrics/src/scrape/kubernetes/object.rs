@@ -123,6 +123,21 @@ pub(super) struct Status {
     // Of a node.
     pub(super) addresses: Vec<NodeAddress>,
     pub(super) daemon_endpoints: DaemonEndpoints,
+    // Of a service.
+    pub(super) load_balancer: LoadBalancer,
+}
+
+#[derive(Debug, Default, PartialEq, Deserialize)]
+#[serde(default)]
+pub(super) struct LoadBalancer {
+    pub(super) ingress: Vec<Ingress>,
+}
+
+#[derive(Debug, Default, PartialEq, Deserialize)]
+#[serde(default)]
+pub(super) struct Ingress {
+    /// Empty if the load balancer has only a name.
+    pub(super) ip: String,
 }
 
 #[derive(Debug, Default, PartialEq, Deserialize)]

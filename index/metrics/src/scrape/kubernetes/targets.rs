@@ -96,7 +96,7 @@ impl Cluster {
         of_service.set("service_cluster_ip", &spec.cluster_ip);
         match spec.service_type.as_str() {
             "ExternalName" => of_service.set("service_external_name", &spec.external_name),
-            "LoadBalancer" => of_service.set("service_loadbalancer_ip", &spec.load_balancer_ip),
+            "LoadBalancer" => of_service.add_load_balancer(service),
             _ => {}
         }
         let host = format!("{}.{}.svc", service.metadata.name, service.metadata.namespace);
@@ -205,4 +205,28 @@ fn other_port_targets(pod: &Object, slice_ports: &[Port], of_slice: &MetaLabels)
         }
     }
     targets
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_load_balancer_has_the_addresses_of_its_status() {
+        let labels = |requested: &str, ingress: serde_json::Value| {
+            let service = json!({
+                "spec": {"type": "LoadBalancer", "loadBalancerIP": requested, "ports": [{"port": 80}]},
+                "status": {"loadBalancer": {"ingress": ingress}},
+            });
+            let target = Cluster::default().service_targets(&serde_json::from_value(service).unwrap()).remove(0);
+            let label = |name| target.labels.get(&format!("__meta_kubernetes_service_loadbalancer_{name}")).cloned();
+            ["ip", "ips"].map(|name| label(name).unwrap_or_default())
+        };
+        let assigned = json!([{"hostname": "lb.example"}, {"ip": "192.0.2.1"}, {"ip": "2001:db8::1"}]);
+        assert_eq!(labels("", assigned.clone()), ["192.0.2.1", ",192.0.2.1,2001:db8::1,"]);
+        assert_eq!(labels("192.0.2.9", assigned), ["192.0.2.9", ",192.0.2.1,2001:db8::1,"]);
+        assert_eq!(labels("", json!([])), ["", ""]);
+    }
 }
