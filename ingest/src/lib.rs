@@ -100,6 +100,7 @@ pub use source::{
 };
 pub use split::without_leading_nuls;
 pub use stage::{Event, Files, NoFiles, NoNames, Resolver, Stage, StageContext, StageOutcome, Summary, SummaryValue};
+pub use stages::threat::documents::NextPage;
 pub use stages::threat::list::{Feed, ListContent, ListError, ThreatList};
 pub use time::date_memory::Dates;
 pub use time::prefix::DateOrder;

@@ -59,6 +59,10 @@ pub const PATTERN_NAMES_MAX: usize = 256;
 pub const STAGES_MAX: usize = 64;
 /// File size of a stage's lookup table: a GeoIP database, CSV or a list of indicators.
 pub const TABLE_BYTES_MAX: usize = 256 * 1024 * 1024;
+/// Pages of a TAXII collection. Together they count as one file.
+pub const TAXII_PAGES_MAX: usize = 10_000;
+/// Titles above the header of a lookup table or a list of indicators, apart from comments and empty lines.
+pub const TITLE_LINES_MAX: usize = 20;
 /// Rows of a CSV lookup table.
 pub const TABLE_ROWS_MAX: usize = 1_000_000;
 /// Keys of a lookup table. A range of addresses counts as the networks that cover it, which can be hundreds.

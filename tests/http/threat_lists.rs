@@ -54,6 +54,40 @@ fn a_list_follows_its_url_and_outlasts_a_broken_server_and_a_restart() {
     assert!(is_listed(site, "192.0.2.2"));
 }
 
+/// Starts a TAXII server with a collection of three pages. Only the first names its successor.
+fn serve_taxii() -> String {
+    const OBJECTS: &str = "/api/collections/bad/objects/?limit=1";
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let url = format!("http://{}{OBJECTS}", listener.local_addr().expect("it is bound"));
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let Some(ReceivedRequest { head, .. }) = ReceivedRequest::read(&stream) else { continue };
+            let rest = head.split(' ').nth(1).and_then(|target| target.strip_prefix(OBJECTS));
+            let (number, mut page) = match rest {
+                _ if !head.contains(": application/taxii+json;version=2.1\r\n") => continue,
+                Some("") => (1, json!({"more": true, "next": "a&b"})),
+                Some("&next=a%26b") => (2, json!({"more": true})),
+                Some("&added_after=2026-01-02T00%3A00%3A00Z") => (3, json!({"more": false})),
+                _ => continue,
+            };
+            page["objects"] =
+                json!([{"type": "indicator", "pattern": format!("[ipv4-addr:value = '192.0.2.{number}']")}]);
+            let added = format!("x-taxii-date-added-last: 2026-01-0{number}T00:00:00Z");
+            let _ = write!(stream, "HTTP/1.1 200 OK\r\nconnection: close\r\n{added}\r\n\r\n{page}");
+        }
+    });
+    url
+}
+
+#[test]
+fn all_pages_of_a_taxii_collection_are_fetched() {
+    let cluster = with_list(&json!({"name": "bad", "url": serve_taxii()}));
+    let site = &cluster.sites[0];
+    site.wait("it is fetched", |site| !status(site).contains("until it has been fetched"));
+    assert!(!status(site).contains("threat list"), "{}", status(site));
+    assert!(["192.0.2.1", "192.0.2.2", "192.0.2.3"].iter().all(|address| is_listed(site, address)));
+}
+
 #[test]
 fn a_node_starts_with_a_file_of_which_it_skips_entries_and_says_so() {
     let dir = tempfile::tempdir().unwrap();

@@ -208,7 +208,8 @@ fn decimal_mark<'t>(mut texts: impl Iterator<Item = &'t str> + Clone, decimal_co
     (decimal_comma && !texts.any(has_point)).then_some(',')
 }
 
-fn declared_separator(rows: &[&str]) -> Option<u8> {
+/// Reads a first row such as `sep=;`, by which Excel states its separator.
+pub(crate) fn declared_separator(rows: &[&str]) -> Option<u8> {
     rows.first()?.trim_start_matches('\u{feff}').strip_prefix("sep=")?.bytes().next().filter(u8::is_ascii)
 }
 

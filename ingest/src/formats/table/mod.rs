@@ -18,10 +18,10 @@ use crate::limits::{DETECT_BYTES_MAX, LINE_BYTES_MAX};
 
 pub use self::cells::typed;
 use self::cells::{Cell, cells};
-pub(crate) use self::layout::Layout;
+pub(crate) use self::layout::{Layout, declared_separator};
 use self::quotes::Place;
 pub(crate) use self::quotes::whole_rows;
-use self::returns::Returns;
+pub(crate) use self::returns::Returns;
 use super::cut::Cutter;
 use super::mixed::is_object;
 use super::{Framing, Sink};

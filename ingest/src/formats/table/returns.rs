@@ -6,7 +6,7 @@ use super::quotes::Place;
 
 /// Inserts the missing line feeds. The end of the first row shows whether they are missing.
 #[derive(Default)]
-pub(super) struct Returns {
+pub(crate) struct Returns {
     missing: Option<bool>,
     place: Place,
     after_return: bool,
@@ -14,7 +14,7 @@ pub(super) struct Returns {
 
 impl Returns {
     /// Returns the bytes with a line feed after every row.
-    pub(super) fn feed<'b>(&mut self, bytes: &'b [u8]) -> Cow<'b, [u8]> {
+    pub(crate) fn feed<'b>(&mut self, bytes: &'b [u8]) -> Cow<'b, [u8]> {
         if self.missing == Some(false) {
             return Cow::Borrowed(bytes);
         }

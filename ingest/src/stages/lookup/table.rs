@@ -1,12 +1,14 @@
 //! In-memory CSV lookup table: the selected cells stored contiguously, plus an index by key.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::io::{Read, Take};
 
 use vigil_model::limits::RECORD_BYTES_MAX;
 use vigil_model::tree::Place;
 
-use crate::limits::{LINE_BYTES_MAX, TABLE_KEYS_MAX, TABLE_ROWS_MAX};
+use crate::formats::table::{Returns, declared_separator};
+use crate::limits::{LINE_BYTES_MAX, TABLE_KEYS_MAX, TABLE_ROWS_MAX, TITLE_LINES_MAX};
 use crate::networks::{Network, Networks, address, range};
 use crate::option_error::OptionError;
 
@@ -68,7 +70,7 @@ enum RowError {
 type TableFault = (Option<Place>, String);
 
 impl Table {
-    /// Parses a table whose column names are in the first line or in a comment above the rows.
+    /// Parses a table whose column names are in the first line, below titles, or in a comment above the rows.
     pub(super) fn read(
         bytes: &[u8],
         delimiter: Option<u8>,
@@ -77,7 +79,11 @@ impl Table {
         columns: &[(Place, &str)],
     ) -> Result<Table, TableFault> {
         let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
-        let (skipped, bytes) = from_header(bytes, key.1);
+        let bytes = Returns::default().feed(bytes);
+        let declared = declared_separator(&[&String::from_utf8_lossy(&bytes[..bytes.len().min("sep=;".len())])]);
+        let delimiter = delimiter.or(declared);
+        let names: Vec<&str> = columns.iter().map(|(_, name)| *name).collect();
+        let (skipped, bytes) = from_header(&bytes, delimiter, key.1, &names);
         let first =
             bytes.split(|byte| *byte == b'\n').find(|line| !line.starts_with(b"#") && !line.trim_ascii().is_empty());
         let usual = DELIMITERS.into_iter().find(|mark| first.is_some_and(|first| first.contains(mark)));
@@ -168,24 +174,40 @@ impl Table {
 /// Delimiters that are auto-detected. The first of these that occurs in the header wins.
 const DELIMITERS: [u8; 4] = *b",;\t|";
 
-/// If the header is commented out (as in abuse.ch feeds), returns the number of lines above it and the table from there
-/// on. Otherwise returns the whole input.
-fn from_header<'b>(bytes: &'b [u8], key: &str) -> (u64, &'b [u8]) {
-    let names_key = |line: &[u8]| {
-        let line = String::from_utf8_lossy(line);
-        line.split([',', ';', '\t', '|']).any(|name| name.trim().trim_matches('"') == key)
+/// Returns the number of lines above the header, and the table from there on.
+///
+/// The header is the first line with the key and the most of the other columns. Titles may precede it, and it may be
+/// commented out, as in abuse.ch feeds. Without one, the first line is taken for it.
+fn from_header<'b>(bytes: &'b [u8], delimiter: Option<u8>, key: &str, columns: &[&str]) -> (u64, &'b [u8]) {
+    let named_columns = |line: &[u8]| {
+        let cells = || line.split(|byte| DELIMITERS.contains(byte) || Some(*byte) == delimiter);
+        let has = |name: &str| cells().any(|cell| String::from_utf8_lossy(cell).trim().trim_matches('"') == name);
+        has(key).then(|| columns.iter().filter(|name| has(name)).count())
     };
-    let mut found = (0, bytes);
-    let mut at = 0;
+    let mut first = None;
+    let mut commented = None;
+    let mut plain = Vec::new();
+    let mut titles = 0;
+    let mut rest = bytes;
     for (line, above) in bytes.split_inclusive(|byte| *byte == b'\n').zip(0..) {
-        match line.strip_prefix(b"#") {
-            Some(comment) if names_key(comment) => found = (above, bytes[at + 1..].trim_ascii_start()),
-            None if !line.trim_ascii().is_empty() => return if names_key(line) { (0, bytes) } else { found },
-            _ => {}
+        if let Some(comment) = line.strip_prefix(b"#") {
+            let found = named_columns(comment).map(|count| (count, (above, rest[1..].trim_ascii_start())));
+            // Further down, a comment is between the rows.
+            if titles == 0 && found.is_some() {
+                commented = found;
+            }
+        } else if !line.trim_ascii().is_empty() && !(above == 0 && line.starts_with(b"sep=")) {
+            first.get_or_insert((above, rest));
+            plain.extend(named_columns(line).map(|count| (count, (above, rest))));
+            titles += 1;
         }
-        at += line.len();
+        if titles > TITLE_LINES_MAX {
+            break;
+        }
+        rest = &rest[line.len()..];
     }
-    found
+    let best = plain.into_iter().chain(commented).min_by_key(|(count, _)| Reverse(*count));
+    best.map(|(_, header)| header).or(first).unwrap_or((0, bytes))
 }
 
 /// Lets `read` see only as much input as one row may have. In memory, an empty cell takes many times its one byte.

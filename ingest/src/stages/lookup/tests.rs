@@ -68,6 +68,26 @@ fn tables_as_publishers_and_windows_ship_them() {
 }
 
 #[test]
+fn tables_are_read_as_spreadsheets_save_them() {
+    for table in [
+        "Bots, by address\n\nip;kind\n192.0.2.7;bot\n",
+        "ip;\nip;kind\n192.0.2.7;bot\n",
+        "sep=;\nip;kind;seen, first\n192.0.2.7;bot;1\n",
+        "\u{feff}sep=:\nBots\nip:kind\n192.0.2.7:bot\n",
+        "# Bots\n# ip,kind\n192.0.2.7,bot\n",
+    ] {
+        for line_end in ["\n", "\r\n", "\r"] {
+            let table = table.replace('\n', line_end);
+            let stage = made("lookup", "{file: f, key: ip, add: [kind]}", &[("f", table.as_bytes())]).expect(&table);
+            assert_eq!(applied(&*stage, r#"{"ip":"192.0.2.7"}"#), "ip=\"192.0.2.7\" kind=\"bot\"\n", "{table:?}");
+        }
+    }
+    let options = "{file: f, key: ip, add: [kind], match: cidr}";
+    let fault = made("lookup", options, &[("f", b"sep=;\nBots\nip;kind\nx;bot\n")]).err().unwrap();
+    assert!(fault.contains("line 4: `x`"), "{fault}");
+}
+
+#[test]
 fn invalid_settings_are_reported() {
     let output = [
         "{}",

@@ -3,6 +3,7 @@
 //!
 //! The document is walked as text, because a tree of its values can take a hundred times its size.
 
+use std::cmp::Reverse;
 use std::fmt;
 
 use serde::Deserializer;
@@ -20,19 +21,54 @@ const DEPTH_MAX: usize = 16;
 /// Takes an entry and its expiry. One that is no indicator is counted as skipped.
 type Found<'f> = dyn FnMut(&str, Timestamp) + 'f;
 
-/// Passes every string that may be an indicator to `found`. The text has one document, or one in each line.
-pub(super) fn indicators(text: &str, found: &mut Found<'_>) -> serde_json::Result<()> {
+/// What documents say besides their indicators.
+#[derive(Debug, Default)]
+pub(super) struct Remarks {
+    /// Whether they have an indicator that is revoked, deleted or only proposed.
+    pub(super) has_withdrawn: bool,
+    /// Whether the last one is a page of TAXII after which more follow.
+    pub(super) is_partial: bool,
+}
+
+/// What a page of a TAXII collection says about the next one.
+#[derive(Debug, PartialEq, Eq)]
+pub enum NextPage {
+    /// There is none, or the text is no such page.
+    None,
+    /// The server names it by this token.
+    Named(String),
+    /// It has the objects that were added after those of this page.
+    Later,
+}
+
+impl NextPage {
+    /// Reads the members `more` and `next` of a response.
+    pub fn after(page: &str) -> NextPage {
+        let known = Known::of(page);
+        if known.more != "true" || known.objects.is_empty() {
+            return NextPage::None;
+        }
+        text(known.next).filter(|token| !token.is_empty()).map_or(NextPage::Later, NextPage::Named)
+    }
+}
+
+/// Passes every string that may be an indicator to `found`. The text has one document, or several in a row.
+pub(super) fn indicators(text: &str, found: &mut Found<'_>) -> serde_json::Result<Remarks> {
+    let mut search = Search { found, versions: Vec::new(), remarks: Remarks::default() };
+    let mut last = "";
     for document in serde_json::Deserializer::from_str(text).into_iter::<&RawValue>() {
         let document = document?.get();
         let mut is_plain_list = document.starts_with('[');
         each_item(document, |item| is_plain_list &= item.starts_with('"'));
         if is_plain_list {
-            texts(document, found);
+            texts(document, search.found);
         } else {
-            gather(document, 0, found);
+            search.gather(document, 0);
         }
+        last = document;
     }
-    Ok(())
+    search.take_latest_versions();
+    Ok(Remarks { is_partial: NextPage::after(last) != NextPage::None, ..search.remarks })
 }
 
 /// The members that give an object its meaning, as JSON. A missing one is empty.
@@ -41,12 +77,18 @@ struct Known<'t> {
     kind: &'t str,
     value: &'t str,
     to_ids: &'t str,
+    deleted: &'t str,
+    id: &'t str,
+    modified: &'t str,
     pattern: &'t str,
     pattern_type: &'t str,
     revoked: &'t str,
     valid_until: &'t str,
     list: &'t str,
     error: &'t str,
+    objects: &'t str,
+    more: &'t str,
+    next: &'t str,
 }
 
 impl<'t> Known<'t> {
@@ -56,39 +98,95 @@ impl<'t> Known<'t> {
             "type" => known.kind = json,
             "value" => known.value = json,
             "to_ids" => known.to_ids = json,
+            "deleted" => known.deleted = json,
+            "id" => known.id = json,
+            "modified" => known.modified = json,
             "pattern" => known.pattern = json,
             "pattern_type" => known.pattern_type = json,
             "revoked" => known.revoked = json,
             "valid_until" => known.valid_until = json,
             "list" => known.list = json,
             "error" => known.error = json,
+            "objects" => known.objects = json,
+            "more" => known.more = json,
+            "next" => known.next = json,
             _ => {}
         });
         known
     }
 }
 
-fn gather(json: &str, depth: usize, found: &mut Found<'_>) {
-    if depth > DEPTH_MAX {
-        return;
+/// One version of a STIX indicator.
+struct Version<'t> {
+    id: &'t str,
+    modified: Timestamp,
+    is_revoked: bool,
+    object: &'t str,
+}
+
+/// A walk through all documents of a list.
+struct Search<'t, 's, 'f> {
+    found: &'s mut Found<'f>,
+    /// They wait until the end, because a later version may be anywhere.
+    versions: Vec<Version<'t>>,
+    remarks: Remarks,
+}
+
+impl<'t> Search<'t, '_, '_> {
+    fn gather(&mut self, json: &'t str, depth: usize) {
+        if depth > DEPTH_MAX {
+            return;
+        }
+        if !json.starts_with('{') {
+            return each_item(json, |item| self.gather(item, depth + 1));
+        }
+        let known = Known::of(json);
+        // MISP deletes attributes, and whole objects of them.
+        if flag(known.deleted) == Some(true) {
+            self.remarks.has_withdrawn = true;
+            return;
+        }
+        let is_revoked = flag(known.revoked) == Some(true);
+        match text(known.kind).as_deref() {
+            Some("indicator") if is_revoked || known.pattern.starts_with('"') => {
+                let modified = time(known.modified).unwrap_or(Timestamp::MIN);
+                // An object without an id is no version of another.
+                let id = if known.id.is_empty() { json } else { known.id };
+                self.versions.push(Version { id, modified, is_revoked, object: json });
+            }
+            Some(_) if !known.value.is_empty() && flag(known.to_ids) == Some(false) => {
+                self.remarks.has_withdrawn = true;
+            }
+            Some(kind) if !known.value.is_empty() => misp(&known, kind, self.found),
+            _ => self.gather_members(json, &known, depth),
+        }
     }
-    if !json.starts_with('{') {
-        return each_item(json, |item| gather(item, depth + 1, found));
+
+    fn gather_members(&mut self, object: &'t str, known: &Known<'t>, depth: usize) {
+        texts(known.list, self.found);
+        // Deeper down and in typed objects, a `url` is that of a report. An error may name the caller's address.
+        let is_record = depth <= 2 && known.kind.is_empty() && known.list.is_empty() && text(known.error).is_none();
+        each_member(object, |name, member| match text(member) {
+            Some(value) if is_record && names_indicators(name) && !value.is_empty() => {
+                (self.found)(&value, Timestamp::MAX)
+            }
+            // What others have proposed to the owner of an event in MISP.
+            _ if name == "ShadowAttribute" => self.remarks.has_withdrawn |= member.contains('{'),
+            _ => self.gather(member, depth + 1),
+        });
     }
-    let known = Known::of(json);
-    match (text(known.kind).as_deref(), text(known.pattern)) {
-        (Some("indicator"), Some(pattern)) => stix(&known, &pattern, found),
-        (Some(kind), _) if !known.value.is_empty() => misp(&known, kind, found),
-        _ => {
-            texts(known.list, found);
-            // Deeper down and in typed objects, a `url` is that of a report. An error may name the caller's address.
-            let is_record = depth <= 2 && known.kind.is_empty() && known.list.is_empty() && text(known.error).is_none();
-            each_member(json, |name, member| match text(member) {
-                Some(value) if is_record && names_indicators(name) && !value.is_empty() => {
-                    found(&value, Timestamp::MAX)
-                }
-                _ => gather(member, depth + 1, found),
-            });
+
+    /// A revocation is final. Otherwise the latest version counts, or several if a publisher reuses an id.
+    fn take_latest_versions(&mut self) {
+        self.versions.sort_by_key(|version| (version.id, Reverse(version.modified)));
+        for versions in self.versions.chunk_by(|one, other| one.id == other.id) {
+            if versions.iter().any(|version| version.is_revoked) {
+                self.remarks.has_withdrawn = true;
+                continue;
+            }
+            for latest in versions.iter().take_while(|version| version.modified == versions[0].modified) {
+                stix(&Known::of(latest.object), self.found);
+            }
         }
     }
 }
@@ -102,7 +200,7 @@ fn each_item<'t>(json: &'t str, visit: impl FnMut(&'t str)) {
 }
 
 fn each_member<'t>(object: &'t str, visit: impl FnMut(&str, &'t str)) {
-    // The whole document has been validated.
+    // A text that is not valid JSON is refused as a whole, by `indicators`.
     let _ = serde_json::Deserializer::from_str(object).deserialize_map(Members(visit));
 }
 
@@ -135,13 +233,22 @@ fn text(json: &str) -> Option<String> {
     if json.starts_with('"') { serde_json::from_str(json).ok() } else { None }
 }
 
-/// Extracts a MISP attribute. Each part of a composite such as `domain|ip` is an indicator. Skips attributes that are
-/// not meant for detection.
+fn time(json: &str) -> Option<Timestamp> {
+    text(json)?.parse().ok()
+}
+
+/// Some exports of MISP write their booleans as digits.
+fn flag(json: &str) -> Option<bool> {
+    match json.trim_matches('"') {
+        "true" | "1" => Some(true),
+        "false" | "0" => Some(false),
+        _ => None,
+    }
+}
+
+/// Extracts a MISP attribute. Each part of a composite such as `domain|ip` is an indicator.
 fn misp(attribute: &Known<'_>, kind: &str, found: &mut Found<'_>) {
     let Some(value) = text(attribute.value) else { return };
-    if attribute.to_ids == "false" {
-        return;
-    }
     // A file's name looks like a domain.
     for (kind, part) in kind.split('|').zip(value.splitn(kind.split('|').count(), '|')) {
         match kind {
@@ -154,13 +261,11 @@ fn misp(attribute: &Known<'_>, kind: &str, found: &mut Found<'_>) {
 
 /// Extracts the compared values of a pattern such as `[ipv4-addr:value = '1.2.3.4' OR url:value = 'http://x']`. If
 /// several conditions must hold together, no value is an indicator by itself.
-fn stix(indicator: &Known<'_>, pattern: &str, found: &mut Found<'_>) {
-    if indicator.revoked == "true" {
-        return;
-    }
-    let until = text(indicator.valid_until).and_then(|time| time.parse().ok()).unwrap_or(Timestamp::MAX);
+fn stix(indicator: &Known<'_>, found: &mut Found<'_>) {
+    let pattern = text(indicator.pattern).unwrap_or_default();
+    let until = time(indicator.valid_until).unwrap_or(Timestamp::MAX);
     let is_readable = text(indicator.pattern_type).is_none_or(|kind| kind == "stix") && pattern.len() <= LINE_BYTES_MAX;
-    match is_readable.then(|| compared_values(pattern)).flatten() {
+    match is_readable.then(|| compared_values(&pattern)).flatten() {
         Some(values) => values.iter().for_each(|value| found(value, until)),
         None => found(&format!("the pattern {pattern}"), until),
     }
@@ -238,13 +343,13 @@ mod tests {
     fn documents_of_every_kind() {
         let output = [
             r#"{"type":"bundle","objects":[
-                {"type":"indicator","pattern_type":"stix","pattern":"[ipv4-addr:value = '1.2.3.4' OR url:value='http://a\\'b/']"},
-                {"type":"indicator","pattern":"[file:hashes.'SHA-256' = 'aa' OR file:hashes.MD5 = 'bb']"},
-                {"type":"indicator","pattern":"[domain-name:value = 'x.example' AND ipv4-addr:value = '5.6.7.8']"},
-                {"type":"indicator","pattern":"[domain-name:value != 'good.example']"},
-                {"type":"indicator","pattern":"[file:name = 'a.exe']"},
-                {"type":"indicator","revoked":true,"pattern":"[ipv4-addr:value = '9.9.9.9']"},
-                {"type":"indicator","pattern_type":"yara","pattern":"rule x { 'y' }"},
+                {"type":"indicator","id":"1","pattern_type":"stix","pattern":"[ipv4-addr:value = '1.2.3.4' OR url:value='http://a\\'b/']"},
+                {"type":"indicator","id":"2","pattern":"[file:hashes.'SHA-256' = 'aa' OR file:hashes.MD5 = 'bb']"},
+                {"type":"indicator","id":"3","pattern":"[domain-name:value = 'x.example' AND ipv4-addr:value = '5.6.7.8']"},
+                {"type":"indicator","id":"4","pattern":"[domain-name:value != 'good.example']"},
+                {"type":"indicator","id":"5","pattern":"[file:name = 'a.exe']"},
+                {"type":"indicator","id":"6","revoked":true,"pattern":"[ipv4-addr:value = '9.9.9.9']"},
+                {"type":"indicator","id":"7","pattern_type":"yara","pattern":"rule x { 'y' }"},
                 {"type":"malware","name":"evil"}]}"#,
             r#"{"response":[{"Event":{"info":"x","Attribute":[
                 {"type":"ip-dst","value":"1.2.3.4","to_ids":true},{"type":"domain|ip","value":"bad.example|5.6.7.8"},

@@ -90,7 +90,7 @@ impl Indicator {
             Kind::Ip => Network::read(&text).or_else(|| Network::read(host?.0)).map(Indicator::Network),
             Kind::Hash => hash(&text).map(Indicator::Hash),
             Kind::Url => url(&text).map(Indicator::Url),
-            Kind::Domain => domain(text.strip_prefix("*.").unwrap_or(&text)).map(Indicator::Domain),
+            Kind::Domain => domain(without_wildcard(&text)).map(Indicator::Domain),
         };
         [Kind::Ip, Kind::Hash, Kind::Url, Kind::Domain].into_iter().filter(|kind| is(*kind)).find_map(as_kind)
     }
@@ -148,6 +148,11 @@ fn refanged(text: &str) -> Cow<'_, str> {
         Some(rest) => format!("http{rest}"),
         None => text,
     })
+}
+
+/// `*.bad.example` and `.bad.example` stand for the subdomains, which a domain matches anyway.
+fn without_wildcard(text: &str) -> &str {
+    text.strip_prefix("*.").or_else(|| text.strip_prefix('.')).unwrap_or(text)
 }
 
 fn hash(text: &str) -> Option<String> {

@@ -1,8 +1,11 @@
 //! Extracts indicators from line-based lists: one per line, the columns of a table, address ranges or a hosts file.
 
 use std::borrow::Cow;
+use std::cmp::Reverse;
 
 use super::indicator::names_indicators;
+use crate::formats::table::declared_separator;
+use crate::limits::TITLE_LINES_MAX;
 use crate::networks::address;
 
 /// Number of lines sampled to detect the indicator column.
@@ -12,89 +15,154 @@ const COLUMNS_MAX: usize = 64;
 /// The addresses to which a hosts file maps malicious names.
 const SINKHOLES: [&str; 4] = ["0.0.0.0", "127.0.0.1", "::", "::1"];
 
+/// The lines of a list, and how they divide into cells.
+#[derive(Clone, Copy)]
+struct Rows<'t> {
+    text: &'t str,
+    /// The separator that a first line such as `sep=;` states. Without it, each line shows its own.
+    declared: Option<char>,
+    /// The number of lines that precede the entries: `sep=;`, titles and the header.
+    above: usize,
+    /// Whether a line that starts with `;` is a row with an empty cell, instead of a comment.
+    has_semicolons: bool,
+}
+
+/// The line that names the columns of a table.
+struct Header<'t> {
+    number: usize,
+    line: &'t str,
+    /// The columns of indicators. A list with a single column needs none.
+    columns: Vec<usize>,
+}
+
 /// Yields each line's number and candidate indicator. `is` tests whether a string is an indicator.
 pub(super) fn indicators<'t>(
     text: &'t str,
     is: impl Fn(&str) -> bool,
 ) -> impl Iterator<Item = (usize, Cow<'t, str>)> + 't {
-    let lines =
-        || text.trim_start_matches('\u{feff}').lines().map(str::trim).zip(1..).filter(|(line, _)| is_entry(line));
-    let sample = || lines().take(SAMPLE_LINES).map(|(line, _)| line);
-    let (header, mut named) = named_columns(text, lines().next().map_or(0, |(_, number)| number), &is);
+    let mut rows = Rows::of(text);
+    let mut named = Vec::new();
+    if let Some(header) = rows.header(&is) {
+        rows.above = header.number;
+        rows.has_semicolons |= is_entry(header.line) && rows.separator(header.line) == ';';
+        named = header.columns;
+    }
     // With `type`, the columns of other types are not meant.
-    named.retain(|column| lines().any(|(line, _)| cells(line).nth(*column).is_some_and(&is)));
-    let likeliest = column(sample(), &is);
+    named.retain(|column| rows.entries().any(|(line, _)| rows.cells(line).nth(*column).is_some_and(&is)));
+    // Titles and a header without known names would outvote the rows of a short table.
+    let titles = rows.titles(&is).count();
+    let sample = || rows.entries().skip(titles).take(SAMPLE_LINES).map(|(line, _)| line);
+    let likeliest = rows.column(sample(), &is);
     let is_table = 2 * sample().filter(|line| line.contains(',')).count() > sample().count();
     // Its name may be one that is not known here.
-    let has_indicators = sample().any(|line| cells(line).nth(likeliest).is_some_and(&is));
-    if has_indicators && !named.is_empty() && !named.contains(&likeliest) {
+    let has_indicators = sample().any(|line| rows.cells(line).nth(likeliest).is_some_and(&is));
+    let is_divided = rows.declared.is_some() || !named.is_empty();
+    if has_indicators && is_divided && !named.contains(&likeliest) {
         named.push(likeliest);
     }
-    lines().filter(move |(_, number)| *number != header).flat_map(move |(line, number)| {
+    rows.entries().flat_map(move |(line, number)| {
         let found: Vec<Cow<'t, str>> = match likeliest {
             _ if !named.is_empty() => {
-                let all = named.iter().filter_map(|column| cells(line).nth(*column));
+                let all = named.iter().filter_map(|column| rows.cells(line).nth(*column));
                 all.filter(|cell| !matches!(*cell, "" | "-" | "n/a" | "N/A")).map(Cow::Borrowed).collect()
             }
             // An address with a comma, among lines that have no columns.
             0 if !is_table && line.starts_with("http") => line.split_whitespace().take(1).map(Cow::Borrowed).collect(),
             0 => first(line).into_iter().chain(aliases(line).map(Cow::Borrowed)).collect(),
-            column => cells(line).nth(column).map(Cow::Borrowed).into_iter().collect(),
+            column => rows.cells(line).nth(column).map(Cow::Borrowed).into_iter().collect(),
         };
         found.into_iter().map(move |text| (number, text))
     })
 }
 
-/// Returns the number of a table's header, and its columns of indicators. It is the first entry, or the comment above.
-fn named_columns(text: &str, first_entry: usize, is: impl Fn(&str) -> bool) -> (usize, Vec<usize>) {
-    let as_header = |number: usize| {
-        let line = text.lines().nth(number.checked_sub(1)?)?.trim_start_matches(['#', ' ']);
-        let named = cells(line).take(COLUMNS_MAX).enumerate().filter(|(_, name)| names_indicators(name));
-        let columns: Vec<usize> = named.map(|(column, _)| column).collect();
-        let is_table = cells(line).nth(1).is_some();
-        (!columns.is_empty() && !cells(line).any(&is)).then(|| (number, if is_table { columns } else { Vec::new() }))
-    };
-    as_header(first_entry).or_else(|| as_header(first_entry.checked_sub(1)?)).unwrap_or_default()
+impl<'t> Rows<'t> {
+    fn of(text: &'t str) -> Rows<'t> {
+        let text = text.trim_start_matches('\u{feff}');
+        let declared = declared_separator(&[text]).map(char::from);
+        Rows { text, declared, above: usize::from(declared.is_some()), has_semicolons: declared == Some(';') }
+    }
+
+    /// Yields all lines with their numbers. A lone carriage return ends a line too.
+    fn lines(self) -> impl Iterator<Item = (&'t str, usize)> {
+        self.text.lines().flat_map(|line| line.split('\r')).map(str::trim).zip(1..)
+    }
+
+    fn entries(self) -> impl Iterator<Item = (&'t str, usize)> {
+        self.lines()
+            .skip(self.above)
+            .filter(move |(line, _)| is_entry(if self.has_semicolons { line.trim_start_matches(';') } else { line }))
+    }
+
+    /// Yields the entries above the first indicator, as far as they may be titles or a header.
+    fn titles(self, is: impl Fn(&str) -> bool) -> impl Iterator<Item = (&'t str, usize)> {
+        let has_indicator = move |line| first(line).is_some_and(|text| is(&text)) || self.cells(line).any(&is);
+        self.entries().take(TITLE_LINES_MAX + 1).take_while(move |(line, _)| !has_indicator(*line))
+    }
+
+    /// Returns the fullest line above the indicators that names such a column, or else the comment above the entries.
+    fn header(self, is: impl Fn(&str) -> bool) -> Option<Header<'t>> {
+        let as_header = |(line, number): (&'t str, usize)| {
+            let names = || self.cells(line.trim_start_matches(['#', ' '])).take(COLUMNS_MAX);
+            let named = names().enumerate().filter(|(_, name)| names_indicators(name));
+            let columns: Vec<usize> = named.map(|(column, _)| column).collect();
+            if columns.is_empty() || names().any(&is) {
+                return None;
+            }
+            let is_table = names().nth(1).is_some();
+            Some(Header { number, line, columns: if is_table { columns } else { Vec::new() } })
+        };
+        let filled_cells = |header: &Header<'t>| self.cells(header.line).filter(|cell| !cell.is_empty()).count();
+        let fullest = self.titles(&is).filter_map(as_header).min_by_key(|header| Reverse(filled_cells(header)));
+        fullest.or_else(|| {
+            let (_, first_entry) = self.entries().next()?;
+            as_header(self.lines().nth(first_entry.checked_sub(2)?)?)
+        })
+    }
+
+    /// Returns the first column that has indicators in most lines; publishers put dates and numbers before them.
+    fn column(self, lines: impl Iterator<Item = &'t str>, is: impl Fn(&str) -> bool) -> usize {
+        let mut counts = [0_usize; COLUMNS_MAX];
+        let mut all = 0;
+        for line in lines {
+            all += 1;
+            if first(line).is_some_and(|text| is(&text)) {
+                counts[0] += 1;
+            }
+            for (count, cell) in counts.iter_mut().zip(self.cells(line)).skip(1) {
+                *count += usize::from(is(cell));
+            }
+        }
+        counts.iter().position(|count| 2 * count > all).unwrap_or(0)
+    }
+
+    /// Returns the declared separator, or else the first one outside quotes.
+    fn separator(self, line: &str) -> char {
+        let shown = || {
+            let at = line.find(['"', ',', ';', '\t'])?;
+            let after = if line[at..].starts_with('"') { line[at + 1..].split_once('"')?.1 } else { &line[at..] };
+            after.chars().find(|mark| matches!(mark, ',' | ';' | '\t'))
+        };
+        self.declared.or_else(shown).unwrap_or(',')
+    }
+
+    /// Yields the cells of a CSV line, without their quotes.
+    fn cells(self, line: &'t str) -> impl Iterator<Item = &'t str> {
+        let separator = self.separator(line);
+        let mut rest = Some(line);
+        std::iter::from_fn(move || {
+            let text = rest?.trim_start_matches(' ');
+            let (cell, after) = match text.strip_prefix('"') {
+                Some(inner) => inner.split_once('"').unwrap_or((inner, "")),
+                None => text.split_at(text.find(separator).unwrap_or(text.len())),
+            };
+            rest = after.split_once(separator).map(|(_, rest)| rest);
+            Some(cell.trim())
+        })
+    }
 }
 
 fn is_entry(line: &str) -> bool {
     !line.is_empty() && !line.starts_with(['#', ';']) && !line.starts_with("//")
-}
-
-/// Returns the first column that has indicators in most lines; publishers put dates and numbers before them.
-fn column<'t>(lines: impl Iterator<Item = &'t str>, is: impl Fn(&str) -> bool) -> usize {
-    let mut counts = [0_usize; COLUMNS_MAX];
-    let mut all = 0;
-    for line in lines {
-        all += 1;
-        if first(line).is_some_and(|text| is(&text)) {
-            counts[0] += 1;
-        }
-        for (count, cell) in counts.iter_mut().zip(cells(line)).skip(1) {
-            *count += usize::from(is(cell));
-        }
-    }
-    counts.iter().position(|count| 2 * count > all).unwrap_or(0)
-}
-
-/// Yields the cells of a CSV line, without their quotes.
-fn cells(line: &str) -> impl Iterator<Item = &str> {
-    // The first delimiter outside quotes.
-    let separator = line.find(['"', ',', ';', '\t']).and_then(|at| {
-        let after = if line[at..].starts_with('"') { line[at + 1..].split_once('"')?.1 } else { &line[at..] };
-        after.chars().find(|mark| matches!(mark, ',' | ';' | '\t'))
-    });
-    let separator = separator.unwrap_or(',');
-    let mut rest = Some(line);
-    std::iter::from_fn(move || {
-        let text = rest?.trim_start_matches(' ');
-        let (cell, after) = match text.strip_prefix('"') {
-            Some(inner) => inner.split_once('"').unwrap_or((inner, "")),
-            None => text.split_at(text.find(separator).unwrap_or(text.len())),
-        };
-        rest = after.split_once(separator).map(|(_, rest)| rest);
-        Some(cell.trim())
-    })
 }
 
 /// Returns the names after the first in a line of a hosts file.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use vigil_model::Timestamp;
 
+use super::documents::Remarks;
 use super::indicator::{Indicator, Kind, Observable};
 use super::table::Table;
 use super::{documents, lines};
@@ -35,11 +36,18 @@ pub struct ListContent {
     pub indicators: usize,
     skipped: usize,
     first_skipped: String,
+    remarks: Remarks,
 }
 
 impl ListContent {
-    /// Returns a sentence about the entries that were skipped, if any.
+    /// Returns a sentence about what the list lacks, if anything.
     pub fn warning(&self) -> Option<String> {
+        let partial = self.remarks.is_partial.then(|| "it lacks the further pages of its TAXII collection".to_owned());
+        let parts: Vec<String> = partial.into_iter().chain(self.warning_about_entries()).collect();
+        (!parts.is_empty()).then(|| parts.join("; "))
+    }
+
+    fn warning_about_entries(&self) -> Option<String> {
         let ListContent { skipped, first_skipped, .. } = self;
         match skipped {
             0 if self.indicators == 0 => Some("it is empty, and matches nothing".to_owned()),
@@ -93,19 +101,25 @@ impl ThreatList {
             read => read.into_iter().for_each(|indicator| table.add(indicator, until)),
         };
         let is_one = |text: &str| !indicators(text, self.kind).is_empty();
-        match text.trim_start().chars().next() {
+        let remarks = match text.trim_start().chars().next() {
             // A page with an error, or with a login.
             None | Some('<') => return Err(ListError::Empty),
             Some('{' | '[') => documents::indicators(text, &mut |text, until| add(None, text, until))?,
-            _ => lines::indicators(text, is_one).for_each(|(line, text)| add(Some(line), &text, Timestamp::MAX)),
-        }
+            _ => {
+                lines::indicators(text, is_one).for_each(|(line, text)| add(Some(line), &text, Timestamp::MAX));
+                Remarks::default()
+            }
+        };
+        content.remarks = remarks;
         content.indicators = table.len();
         let had_indicators = self.table.read().unwrap_or_else(PoisonError::into_inner).len() > 0;
         // A feed has only its heading while there is no threat of its kind. A single sentence is more likely an error.
-        let is_heading = !had_indicators || text.trim().contains(['[', ',', '\n']);
+        let is_heading = !had_indicators || text.trim().contains(['[', ',', '\n', '\r']);
         let may_be_empty =
             self.feed.is_some() && content.skipped == 0 && is_heading && !text.trim_start().starts_with('{');
         match content.indicators {
+            // Otherwise the last indicator of a list would stay in force after its withdrawal.
+            0 if content.remarks.has_withdrawn => {}
             0 if !may_be_empty => return Err(ListError::Empty),
             1 if had_indicators && content.skipped > 1 && self.feed.is_some() && !text.contains(['{', ',']) => {
                 return Err(ListError::Prose);

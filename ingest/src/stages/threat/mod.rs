@@ -8,9 +8,10 @@
 //! `threat.indicator.type` (ECS type names) and `threat.indicator.list`.
 //!
 //! At most 16 values are reported. Defanged forms (`hxxp`, `bad[.]example`) are understood, and hashes are also found
-//! in Sysmon's `Hashes`. Revoked STIX indicators and MISP attributes with `to_ids: false` are skipped.
+//! in Sysmon's `Hashes`. Of a STIX indicator, only the latest version counts, and none once it is revoked. MISP
+//! attributes that are deleted, only proposed or have `to_ids: false` are skipped.
 
-mod documents;
+pub(crate) mod documents;
 mod indicator;
 mod lines;
 pub(crate) mod list;

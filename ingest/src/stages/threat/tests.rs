@@ -166,3 +166,94 @@ fn an_error_message_does_not_replace_a_feed() {
     assert!(list.load(b"# slow down").is_err() && list.load(b"Too many from\n192.0.2.1\nTry later").is_err());
     assert!(list.load(b"# a list\n# 0 entries").unwrap().warning().unwrap().contains("empty"));
 }
+
+#[test]
+fn deleted_and_proposed_attributes_of_misp_do_not_match() {
+    let event = r#"{"Event":{
+        "Attribute":[{"type":"ip-dst","value":"192.0.2.1","deleted":false},
+            {"type":"ip-dst","value":"192.0.2.2","deleted":true},
+            {"type":"ip-dst","value":"192.0.2.3","deleted":"1"},
+            {"type":"ip-dst","value":"192.0.2.4","to_ids":"0"}],
+        "ShadowAttribute":[{"type":"ip-dst","value":"192.0.2.5","to_ids":true}],
+        "Object":[{"deleted":true,"Attribute":[{"type":"ip-dst","value":"192.0.2.6"}]}]}}"#;
+    let values = "192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4 192.0.2.5 192.0.2.6";
+    assert_eq!(listed(event, values), (vec!["192.0.2.1"], None));
+}
+
+fn version(id: &str, modified: &str, address: &str) -> serde_json::Value {
+    let pattern = format!("[ipv4-addr:value = '{address}']");
+    serde_json::json!({"type": "indicator", "id": id, "modified": format!("2026-01-01T{modified}Z"), "pattern": pattern})
+}
+
+#[test]
+fn only_the_latest_version_of_a_stix_indicator_counts() {
+    let mut versions = [
+        version("edited", "00:00:00", "192.0.2.1"),
+        version("edited", "00:00:00.5", "192.0.2.2"),
+        version("revoked", "00:00:00", "192.0.2.3"),
+        version("revoked", "01:00:00", "192.0.2.3"),
+        version("expired", "00:00:00", "192.0.2.4"),
+        version("expired", "01:00:00", "192.0.2.4"),
+        version("reused", "00:00:00", "192.0.2.5"),
+        version("reused", "00:00:00", "192.0.2.6"),
+    ];
+    versions[3]["revoked"] = true.into();
+    versions[5]["valid_until"] = "2026-02-01T00:00:00Z".into();
+    let values = "192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4 192.0.2.5 192.0.2.6";
+    for _ in 0..2 {
+        let bundle = serde_json::json!({"type": "bundle", "objects": versions}).to_string();
+        let pages: String = versions.iter().map(|version| format!("{{\"objects\":[{version}]}}\n")).collect();
+        for text in [bundle, pages] {
+            assert_eq!(listed(&text, values), (vec!["192.0.2.2", "192.0.2.5", "192.0.2.6"], None), "{text}");
+        }
+        versions.reverse();
+    }
+}
+
+#[test]
+fn the_last_indicator_of_a_list_can_be_withdrawn() {
+    let mut revoked = version("a", "01:00:00", "192.0.2.1");
+    revoked["revoked"] = true.into();
+    let deleted = r#"{"Attribute":[{"type":"ip-dst","value":"192.0.2.1","deleted":true}]}"#;
+    for text in [serde_json::json!({"objects": [revoked]}).to_string().as_str(), deleted] {
+        let list = ThreatList::new(String::new(), None, None);
+        list.load(b"192.0.2.1").unwrap();
+        assert_eq!(list.load(text.as_bytes()).unwrap().indicators, 0);
+    }
+}
+
+#[test]
+fn a_collection_that_lacks_its_last_page_is_reported() {
+    let page = |more: bool| serde_json::json!({"more": more, "objects": [version("a", "00:00:00", "192.0.2.1")]});
+    let (found, warning) = listed(&page(true).to_string(), "192.0.2.1");
+    assert_eq!(found, ["192.0.2.1"]);
+    assert!(warning.unwrap().contains("further pages"));
+    assert_eq!(listed(&format!("{}\n{}", page(true), page(false)), "192.0.2.1").1, None);
+}
+
+#[test]
+fn a_domain_may_begin_with_a_dot() {
+    let list = r#"{"type":"hostname","list":[".cdn.example"]}"#;
+    assert_eq!(listed(list, "a.cdn.example cdn.example acdn.example"), (vec!["a.cdn.example", "cdn.example"], None));
+}
+
+#[test]
+fn tables_are_read_as_spreadsheets_save_them() {
+    let values = "192.0.2.7 192.0.2.8 bad.example";
+    for table in [
+        "Our blocklist\n\nseen,ip,domain\n1,192.0.2.7,bad.example\n2,192.0.2.8,\n",
+        "IOC;;\n;;\nseen;ip;domain\n1;192.0.2.7;bad.example\n;192.0.2.8;\n",
+        "sep=;\nnote;ip;domain\nold, but bad;192.0.2.7;bad.example\n;192.0.2.8;\n",
+        "sep=|\nBlocked\nip|domain\n192.0.2.7|bad.example\n192.0.2.8|\n",
+        "sep=|\n192.0.2.7|a\n192.0.2.8|b\nbad.example|c\n",
+        "# a list\n192.0.2.7\n192.0.2.8\nbad.example\n",
+    ] {
+        for line_end in ["\n", "\r\n", "\r"] {
+            let table = table.replace('\n', line_end);
+            assert_eq!(listed(&table, values), (values.split(' ').collect(), None), "{table:?}");
+        }
+    }
+    let (found, warning) = listed("Blocked\nseen,peer\n1,192.0.2.7\n", values);
+    assert_eq!(found, ["192.0.2.7"]);
+    assert!(warning.unwrap().starts_with("1 entry"), "a header without known names may be a damaged row");
+}

@@ -6,9 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use url::form_urlencoded::byte_serialize;
 use vigil_client::Outbound;
-use vigil_ingest::limits::TABLE_BYTES_MAX;
-use vigil_ingest::{ListError, Sources, ThreatList};
+use vigil_ingest::limits::{TABLE_BYTES_MAX, TAXII_PAGES_MAX};
+use vigil_ingest::{ListError, NextPage, Sources, ThreatList};
 use vigil_model::{Hash, Timestamp};
 use vigil_os::Durability;
 use vigil_settings::Settings;
@@ -23,6 +24,8 @@ const RETRY_AFTER: Duration = Duration::from_secs(300);
 /// The pause after an answer that was of no use. Publishers block clients that download more often.
 const ASK_AGAIN_AFTER: Duration = Duration::from_secs(3_600);
 const REDIRECTS_MAX: u32 = 5;
+/// A TAXII server may refuse a request that accepts anything else.
+const TAXII: &str = "application/taxii+json;version=2.1";
 
 #[derive(Default)]
 pub(super) struct ThreatFeeds(Mutex<Vec<Arc<Subscription>>>);
@@ -48,12 +51,21 @@ struct Progress {
     failure: Option<FeedError>,
 }
 
+/// One response of a list's server.
+struct Page {
+    body: Vec<u8>,
+    /// When a TAXII server has added the last object of this page.
+    added_last: Option<String>,
+}
+
 #[derive(Debug, thiserror::Error)]
 enum FeedError {
     #[error("{0}")]
     Unreachable(String),
     #[error("the server answered {0}")]
     Status(u16),
+    #[error("its pages have more than {TABLE_BYTES_MAX} bytes")]
+    TooLarge,
     #[error(transparent)]
     Content(#[from] ListError),
     #[error("its copy cannot be used: {0}")]
@@ -155,15 +167,35 @@ impl Subscription {
         Ok(vigil_os::replace(&self.copy, &bytes, vigil_os::PRIVATE, Durability::Intact)?)
     }
 
+    /// Returns all pages in a row. If the last one cannot be reached, the list itself reports that it is partial.
     fn download(&self) -> Result<Vec<u8>, FeedError> {
-        let unreachable = |error: ureq::Error| FeedError::Unreachable(error.to_string().replace(&self.url, "its URL"));
+        let mut url = self.url.clone();
+        let mut pages = Vec::new();
+        for _ in 0..TAXII_PAGES_MAX {
+            let mut page = self.fetch(&url)?;
+            if pages.len() + page.body.len() > TABLE_BYTES_MAX {
+                return Err(FeedError::TooLarge);
+            }
+            let next_url = page.next_url(&self.url);
+            pages.append(&mut page.body);
+            match next_url {
+                Some(next_url) if next_url != url => url = next_url,
+                _ => break,
+            }
+        }
+        Ok(pages)
+    }
+
+    fn fetch(&self, url: &str) -> Result<Page, FeedError> {
+        let unreachable = |error: ureq::Error| FeedError::Unreachable(error.to_string().replace(url, "its URL"));
         let is_https = self.url.starts_with("https:");
         let agent =
             self.outbound.agent(is_https, TIME_LIMIT).map_err(|failure| FeedError::Unreachable(failure.message))?;
         // Only a verified server may redirect, and only to another one.
         let redirects = if is_https { REDIRECTS_MAX } else { 0 };
         let request = agent
-            .get(&self.url)
+            .get(url)
+            .header("accept", if is_taxii(url) { TAXII } else { "*/*" })
             .config()
             .timeout_global(Some(TIME_LIMIT))
             .max_redirects(redirects)
@@ -173,7 +205,10 @@ impl Subscription {
         if response.status() != 200 {
             return Err(FeedError::Status(response.status().as_u16()));
         }
-        response.into_body().into_with_config().limit(TABLE_BYTES_MAX as u64).read_to_vec().map_err(unreachable)
+        let added_last = response.headers().get("x-taxii-date-added-last");
+        let added_last = added_last.map(|time| String::from_utf8_lossy(time.as_bytes()).into_owned());
+        let body = response.into_body().into_with_config().limit(TABLE_BYTES_MAX as u64).read_to_vec();
+        Ok(Page { body: body.map_err(unreachable)?, added_last })
     }
 
     fn warning(&self) -> Option<String> {
@@ -186,4 +221,32 @@ impl Subscription {
         };
         Some(format!("threat list `{}`: {what}", self.name()))
     }
+}
+
+impl Page {
+    /// Returns the URL of the list with the parameter that selects the next page.
+    fn next_url(&self, list_url: &str) -> Option<String> {
+        let (name, value) = match NextPage::after(String::from_utf8_lossy(&self.body).trim_start_matches('\u{feff}')) {
+            NextPage::None => return None,
+            NextPage::Named(token) => ("next", token),
+            NextPage::Later => ("added_after", self.added_last.clone()?),
+        };
+        let (path, query) = path_and_query(list_url);
+        let is_kept = |parameter: &&str| !parameter.is_empty() && parameter.split('=').next() != Some(name);
+        let kept: String = query.split('&').filter(is_kept).map(|parameter| format!("{parameter}&")).collect();
+        let value: String = byte_serialize(value.as_bytes()).collect();
+        Some(format!("{path}?{kept}{name}={value}"))
+    }
+}
+
+/// Whether the URL ends like that of the objects of a collection: `…/collections/ID/objects/`.
+fn is_taxii(url: &str) -> bool {
+    let (path, _) = path_and_query(url);
+    let segments: Vec<&str> = path.trim_end_matches('/').split('/').collect();
+    matches!(segments[..], [.., "collections", _, "objects"])
+}
+
+fn path_and_query(url: &str) -> (&str, &str) {
+    let url = url.split_once('#').map_or(url, |(url, _)| url);
+    url.split_once('?').unwrap_or((url, ""))
 }
