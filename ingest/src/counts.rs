@@ -1,9 +1,10 @@
 //! Per-source counters since the process started, and the last error.
 
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use vigil_model::Timestamp;
+use vigil_wef::Roster;
 
 use crate::DecoderConfig;
 use crate::front::front;
@@ -12,6 +13,8 @@ use crate::limits::SAMPLE_BYTES_MAX;
 /// The counters of one source, shared by all of its readers.
 #[derive(Debug, Default)]
 pub struct Counts {
+    /// It is kept with the counters, because they outlast a change of the settings.
+    roster: Mutex<Roster>,
     events: AtomicU64,
     bytes: AtomicU64,
     rejected: AtomicU64,
@@ -61,6 +64,11 @@ pub struct CountsSnapshot {
 }
 
 impl Counts {
+    /// Returns the machines that use a source of Windows Event Forwarding.
+    pub fn roster(&self) -> MutexGuard<'_, Roster> {
+        self.roster.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Counts received bytes.
     pub fn read(&self, bytes: usize) {
         self.bytes.fetch_add(bytes as u64, Ordering::Relaxed);

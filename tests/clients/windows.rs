@@ -2,6 +2,7 @@
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
+use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -40,6 +41,13 @@ struct Collector {
 
 impl Collector {
     fn start() -> Collector {
+        Collector::with(json!({
+            "main": { "channels": [SYSMON] },
+            "errors": { "channels": "Application", "xpath": "*[System[Level <= 2]]" },
+        }))
+    }
+
+    fn with(subscriptions: Value) -> Collector {
         let files = tempfile::tempdir().expect("a directory");
         let unrelated = authority("unrelated");
         let authority = authority("machines");
@@ -56,10 +64,7 @@ impl Collector {
             "tls_cert": write("node.pem", params.signed_by(&key, &authority).expect("a certificate").pem()),
             "tls_key": write("node.key", key.serialize_pem()),
             "client_ca": write("ca.pem", unrelated.pem() + &authority.pem()),
-            "subscriptions": {
-                "main": { "channels": [SYSMON] },
-                "errors": { "channels": "Application", "xpath": "*[System[Level <= 2]]" },
-            },
+            "subscriptions": subscriptions,
         }}});
         let clock = TestClock::start();
         let cluster = Cluster::with_clock(&clock, &[("a", &settings.to_string())]);
@@ -133,7 +138,11 @@ impl Machine {
 
     /// Sends a compressed message for the subscription `main`, and expects its acknowledgement.
     fn deliver(&mut self, action: &str, header: &str, body: &str) {
-        let subscription = self.subscription("main");
+        self.deliver_for("main", action, header, body);
+    }
+
+    fn deliver_for(&mut self, subscription: &str, action: &str, header: &str, body: &str) {
+        let subscription = self.subscription(subscription);
         let path = between(&subscription, &format!("<e:NotifyTo><a:Address>https://{}", self.host), "<");
         let (status, response) = self.post(path, &sldc(&envelope(action, header, body))).expect("a response");
         assert!(status == 200 && response.contains("/wsman/Ack<"), "{status} {response}");
@@ -144,8 +153,8 @@ impl Machine {
         self.deliver(&format!("{WSMAN}/Events"), &header, &format!("<w:Events>{}</w:Events>", items.concat()));
     }
 
-    fn beat(&mut self) {
-        self.deliver(&format!("{WSMAN}/Heartbeat"), "", "<w:Events></w:Events>");
+    fn beat(&mut self, subscription: &str) {
+        self.deliver_for(subscription, &format!("{WSMAN}/Heartbeat"), "", "<w:Events></w:Events>");
     }
 
     fn start_of(&mut self, subscription: &str) -> String {
@@ -321,25 +330,84 @@ fn flawed_events_are_kept_and_losses_are_reported() {
 }
 
 #[test]
-fn the_rule_of_the_guide_finds_only_the_silent_machine() {
+fn the_rule_of_the_guide_finds_only_the_silent_subscriptions() {
     let collector = Collector::start();
     let site = collector.site();
     let rule = GUIDE.split("```").find_map(|block| block.strip_prefix("yaml\n").filter(|it| it.starts_with("title:")));
     activate(site, rule.expect("the guide has a rule"));
-    collector.machine("silent").beat();
+    collector.machine("silent").beat("main");
     for record in 0..=6 {
         collector.clock.advance(Duration::from_secs(if record == 0 { 0 } else { 5 * 60 }));
-        collector.machine("idle").beat();
+        for (machine, subscription) in [("idle", "main"), ("idle", "errors"), ("busy", "errors"), ("half", "main")] {
+            collector.machine(machine).beat(subscription);
+        }
         // Its events are old, and it sends no heartbeats.
         collector.machine("busy").send(record, &[item(&process(record, "a"))]);
     }
     let reported = |site: &Site| {
         let all = site.client().get("/v1/incidents", &[]).expect("an answer").json();
         let incidents = all["incidents"].as_array().expect("a list");
-        incidents.iter().map(|incident| incident["labels"]["wef.machine"].clone()).collect::<Vec<Value>>()
+        let group =
+            |labels: &Value| format!("{} {}", labels["wef.machine"], labels["wef.subscription"]).replace('"', "");
+        let mut groups: Vec<String> = incidents.iter().map(|incident| group(&incident["labels"])).collect();
+        groups.sort();
+        groups
     };
-    site.hurry("an incident opens", |site| !reported(site).is_empty());
-    assert_eq!(reported(site), ["silent"]);
+    site.hurry("the incidents open", |site| reported(site).len() >= 3);
+    assert_eq!(reported(site), ["half errors", "silent errors", "silent main"]);
+}
+
+#[test]
+fn status_and_doctor_name_what_a_machine_does_not_send() {
+    let collector = Collector::with(json!({
+        "main": { "channels": ["Security", SYSMON] },
+        "denied": { "channels": "Setup" },
+        "unborn": { "channels": "System" },
+    }));
+    let site = collector.site();
+    let mut machine = collector.machine("ws1");
+    machine.send(1, &[item(&process(1, "a"))]);
+    let end = "<e:Status>http://e/SourceCancelling</e:Status><f:WSManFault Code='5'>Access is denied.</f:WSManFault>";
+    machine.deliver_for("denied", "http://schemas.xmlsoap.org/ws/2004/08/eventing/SubscriptionEnd", "", end);
+    collector.clock.advance(Duration::from_secs(11 * 60));
+
+    let warnings = || site.client().get("/v1/status", &[]).expect("an answer").json()["warnings"].to_string();
+    site.wait("the node has seen the time pass", |_| warnings().contains("has not begun"));
+    let doctor = run(&["doctor", "--json", "--url", &site.node().url]);
+    for shown in [warnings(), String::from_utf8_lossy(&doctor.stdout).into_owned()] {
+        for expected in [
+            "source `windows`: subscription `main`: no event of Security has come from ws1",
+            "subscription `denied`: it has failed on ws1: SourceCancelling, error 5, Access is denied.",
+            "subscription `unborn`: it was offered to ws1, but has not begun",
+        ] {
+            assert!(shown.contains(expected), "{expected}: {shown}");
+        }
+    }
+    let overview = GUIDE.split('`').find(|text| text.starts_with("event.action:=heartbeat |"));
+    let expected = [("wef.subscription", "main"), ("wef.sent", SYSMON), ("wef.missing", "Security")];
+    assert_fields(&one(site, overview.expect("the guide has it")), &expected.map(|(name, value)| (name, json!(value))));
+    one(site, "event.dataset:=wef.notice AND wef.missing:Security");
+
+    let both = bookmark(1).replace("</BookmarkList>", "<Bookmark Channel='Security' RecordId='9'/></BookmarkList>");
+    let header = format!("<w:Bookmark>{both}</w:Bookmark>");
+    collector.machine("ws1").deliver(&format!("{WSMAN}/Heartbeat"), &header, "<w:Events/>");
+    assert!(!warnings().contains("no event of Security"), "{}", warnings());
+}
+
+#[test]
+fn the_certificates_of_the_guide_suit_older_servers() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let commands = between(GUIDE, "```sh\n", "```");
+    let inspection = "openssl x509 -in logs.example.com.pem -noout -text
+        openssl pkcs12 -in ws1.pfx -passin pass:CHANGE-ME -info -noout 2>&1";
+    let script = format!("{commands}{inspection}");
+    let output = Command::new("sh").args(["-ec", &script]).current_dir(&directory).output().expect("a shell");
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success(), "{output:?}");
+    assert!(
+        printed.contains("id-ecPublicKey") && printed.contains("MAC: sha1") && !printed.contains("AES"),
+        "{printed}"
+    );
 }
 
 #[test]

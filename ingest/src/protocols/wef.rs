@@ -3,12 +3,12 @@
 use std::cell::Cell;
 
 use vigil_model::Timestamp;
-use vigil_wef::Skip;
+use vigil_wef::{Coverage, Ending, Skip};
 
 use crate::draft::{Draft, Mismatch};
 use crate::event::{MESSAGE, PARSE_ERROR};
 use crate::formats::windows::xml::read_event;
-use crate::{Batch, DecoderConfig, Format, Refusal, Severity, Writer};
+use crate::{Batch, DecoderConfig, Format, Refusal, Severity, Source, Writer};
 
 /// The field that keeps the XML of a malformed event.
 const ORIGINAL: &str = "event.original";
@@ -16,20 +16,25 @@ const ORIGINAL: &str = "event.original";
 /// What the node has learned about a subscription of a machine.
 #[derive(Debug)]
 pub enum Notice {
+    /// The machine has fetched a subscription that it was not known to have.
+    Offered(Coverage),
     /// The machine is in touch, with or without events.
-    Heartbeat,
+    Heartbeat(Coverage),
     /// The machine has left out this many events.
     Dropped(u64),
     /// The machine has not continued at its bookmark, as when it has overwritten those records.
     Skipped(Skip),
-    /// The machine has stopped the subscription, for this reason.
-    Ended(String),
+    /// The machine has stopped the subscription.
+    Ended(Ending),
 }
 
 impl Notice {
     fn describe(&self, machine: &str) -> (&'static str, Severity, String) {
         match self {
-            Notice::Heartbeat => ("heartbeat", Severity::Info, format!("{machine} is forwarding")),
+            Notice::Offered(_) => {
+                ("subscription_offered", Severity::Info, format!("{machine} has fetched its subscription"))
+            }
+            Notice::Heartbeat(_) => ("heartbeat", Severity::Info, format!("{machine} is forwarding")),
             Notice::Dropped(count) => {
                 ("events_dropped", Severity::Warn, format!("{machine} has dropped {count} of its events"))
             }
@@ -37,8 +42,12 @@ impl Notice {
                 let text = format!("{machine} has passed over the records {first} to {last} of {channel}");
                 ("events_skipped", Severity::Warn, text)
             }
-            Notice::Ended(reason) => {
-                ("subscription_ended", Severity::Info, format!("{machine} has ended its subscription: {reason}"))
+            Notice::Ended(ending) => {
+                let (severity, reason) = match ending {
+                    Ending::Shutdown(reason) => (Severity::Info, reason),
+                    Ending::Failure(reason) => (Severity::Warn, reason),
+                };
+                ("subscription_ended", severity, format!("{machine} has ended its subscription: {reason}"))
             }
         }
     }
@@ -104,9 +113,30 @@ impl Forwarded {
             if let Notice::Dropped(count) = notice {
                 draft.number("wef.dropped", i64::try_from(*count).unwrap_or(i64::MAX))?;
             }
+            if let Notice::Offered(coverage) | Notice::Heartbeat(coverage) = notice {
+                write_channels(coverage, draft)?;
+            }
             draft.text(MESSAGE, &text)
         };
         // A refused event is already counted.
         let _ = self.writer.event(now, out, fill);
     }
+}
+
+fn write_channels(Coverage { offered, sent, missing }: &Coverage, draft: &mut Draft<'_>) -> Result<(), Refusal> {
+    for (name, channels) in [("wef.offered", offered), ("wef.sent", sent), ("wef.missing", missing)] {
+        if !channels.is_empty() {
+            draft.text(name, &channels.join(", "))?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns the warnings about the Windows machines of a source that do not send what they were offered.
+pub fn machine_warnings(source: &Source, now: Timestamp) -> Vec<String> {
+    let Some(settings) = &source.spec.wef else { return Vec::new() };
+    let warnings = source.counts().roster().warnings(settings, now);
+    // They may quote what a machine has written.
+    let scrubbed = warnings.iter().map(|warning| source.decoder_config.pipeline.scrubbed_text(warning, now));
+    scrubbed.map(|warning| format!("source `{}`: {warning}", source.spec.name)).collect()
 }

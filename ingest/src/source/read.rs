@@ -87,6 +87,10 @@ fn source(entry: &Entry, usual: &Usual<'_>, making: &mut StageContext<'_>) -> Op
         }
         source?
     };
+    for warning in source.spec.wef.iter().flat_map(vigil_wef::Settings::warnings) {
+        let message = format!("source `{name}`: {warning}");
+        making.warnings.push(vigil_model::tree::Fault { at: entry.at, message });
+    }
     source.decoder_config.pipeline = match stages {
         Some(node) => Arc::new(Pipeline::read(node, making)),
         None => usual.pipeline(making),

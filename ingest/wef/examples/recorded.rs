@@ -14,8 +14,9 @@ use vigil_wef::{Bookmark, Item, Message, Offer, Origin, Request, Settings, Start
 
 type Outcome<T> = Result<T, Box<dyn Error>>;
 
-/// What Windows's collector sends and Vigil does not: the machine chooses its own language.
-const LEFT_OUT: [&str; 2] = ["Locale", "DataLocale"];
+/// What Windows's collector sends and Vigil does not: the machine chooses its own language, and gets no promise of a
+/// robust connection.
+const LEFT_OUT: [&str; 4] = ["Locale", "DataLocale", "OperationID", "SequenceId"];
 
 fn main() -> Outcome<()> {
     let mut paths = std::env::args_os().skip(1).map(PathBuf::from);
@@ -75,7 +76,7 @@ fn respond(request: &Request<'_>) -> Vec<u8> {
         return request.acknowledgement();
     }
     let query = "<QueryList><Query Id='0'><Select Path='System'>*</Select></Query></QueryList>".to_owned();
-    let subscription = Subscription { name: "main".to_owned(), query, is_filtered: true };
+    let subscription = Subscription { name: "main".to_owned(), query, is_filtered: true, clauses: Vec::new() };
     let bookmark = "<BookmarkList><Bookmark Channel='System' RecordId='1' IsCurrent='true'/></BookmarkList>";
     let offers = [Offer { subscription: &subscription, start: Start::After(Bookmark(bookmark.to_owned())) }];
     request.enumeration(&Settings::default(), Origin { authority: "logs:5986", issuer: "00" }, &offers)

@@ -1,11 +1,13 @@
 //! A machine's position in the channels of a subscription.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::ParseIntError;
 
+use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
-use quick_xml::{Reader, XmlVersion};
 
 use crate::Item;
+use crate::query::attribute;
 
 /// The XML that a machine sends with a batch, and gets back unchanged when it subscribes again.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,19 +21,46 @@ pub struct Skip {
     pub last: u64,
 }
 
+/// The number of the last record of each channel of a bookmark.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Positions(BTreeMap<String, u64>);
+
+/// Why the positions of a bookmark are unknown. No variant quotes it.
+#[derive(Debug, thiserror::Error)]
+pub enum BookmarkError {
+    #[error("it is not well-formed XML")]
+    Xml(#[from] quick_xml::Error),
+    #[error("a RecordId is not a number")]
+    Record(#[from] ParseIntError),
+}
+
 impl Bookmark {
+    /// Fails if any entry is malformed. Its channel would otherwise seem unread, and its gaps go unnoticed.
+    pub fn positions(&self) -> Result<Positions, BookmarkError> {
+        let mut reader = Reader::from_str(&self.0);
+        let mut positions = BTreeMap::new();
+        loop {
+            match reader.read_event()? {
+                Event::Start(element) | Event::Empty(element) => positions.extend(position(&element)?),
+                Event::Eof => return Ok(Positions(positions)),
+                _ => {}
+            }
+        }
+    }
+}
+
+impl Positions {
     /// Returns the records by which this bookmark is ahead of an earlier one.
-    pub fn skips_since(&self, earlier: &Bookmark) -> Vec<Skip> {
-        let earlier = earlier.positions();
-        let skip = |(channel, last): (String, u64)| {
-            let first = earlier.get(&channel)?.checked_add(1)?;
-            (first <= last).then_some(Skip { channel, first, last })
+    pub fn skips_since(&self, earlier: &Positions) -> Vec<Skip> {
+        let skip = |(channel, &last): (&String, &u64)| {
+            let first = earlier.0.get(channel)?.checked_add(1)?;
+            (first <= last).then(|| Skip { channel: channel.clone(), first, last })
         };
-        self.positions().into_iter().filter_map(skip).collect()
+        self.0.iter().filter_map(skip).collect()
     }
 
     /// Returns the records that are missing before those of this bookmark's batch, for a subscription without a filter.
-    pub fn gaps_in(&self, batch: &[Item<'_>], earlier: &Bookmark) -> Vec<Skip> {
+    pub fn gaps_in(&self, batch: &[Item<'_>], earlier: &Positions) -> Vec<Skip> {
         let mut received: BTreeMap<String, BTreeSet<u64>> = BTreeMap::new();
         // Events that are dropped or unreadable have no number, but explain a gap of their size.
         let mut unnumbered = 0;
@@ -59,23 +88,15 @@ impl Bookmark {
         gaps
     }
 
-    /// Returns the number of the last record of each channel.
-    fn positions(&self) -> BTreeMap<String, u64> {
-        let mut reader = Reader::from_str(&self.0);
-        let mut positions = BTreeMap::new();
-        loop {
-            match reader.read_event() {
-                Ok(Event::Start(element) | Event::Empty(element)) => positions.extend(position(&element)),
-                Ok(Event::Eof) | Err(_) => return positions,
-                Ok(_) => {}
-            }
-        }
+    /// Windows ignores the case of a channel's name.
+    pub(crate) fn has(&self, channel: &str) -> bool {
+        self.0.keys().any(|known| known.eq_ignore_ascii_case(channel))
     }
 }
 
-fn position(element: &BytesStart<'_>) -> Option<(String, u64)> {
-    let attribute = |name: &str| {
-        Some(element.try_get_attribute(name).ok()??.normalized_value(XmlVersion::Implicit1_0).ok()?.into_owned())
-    };
-    Some((attribute("Channel")?, attribute("RecordId")?.parse().ok()?))
+/// Returns `None` for an element that is no entry, such as the list around them.
+fn position(element: &BytesStart<'_>) -> Result<Option<(String, u64)>, BookmarkError> {
+    let channel = attribute(element, "Channel")?;
+    let record = attribute(element, "RecordId")?.map(|number| number.parse()).transpose()?;
+    Ok(channel.zip(record))
 }

@@ -13,17 +13,22 @@ mod bookmark;
 mod encoding;
 mod guid;
 pub mod limits;
+mod query;
 mod request;
 mod response;
+mod roster;
 mod settings;
 mod sldc;
 #[cfg(test)]
 mod tests;
+mod xpath;
 
 pub use batch::Item;
-pub use bookmark::{Bookmark, Skip};
+pub use bookmark::{Bookmark, BookmarkError, Positions, Skip};
 pub use encoding::{CONTENT_TYPE, decode};
-pub use request::{Malformed, Message, Request};
+pub use query::{Clause, Effect};
+pub use request::{Ending, Malformed, Message, Request};
 pub use response::{Offer, Origin, Start};
+pub use roster::{Coverage, MachineKey, Roster};
 pub use settings::{Settings, Subscription};
 pub use sldc::SldcError;

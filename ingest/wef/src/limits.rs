@@ -14,3 +14,13 @@ pub const SUBSCRIPTIONS_MAX: usize = 32;
 pub const CHANNELS_MAX: usize = 256;
 /// Bytes of the queries of all subscriptions of a source. With the bookmarks, they must fit into [`ENVELOPE_BYTES`].
 pub const QUERIES_BYTES_MAX: usize = 96 * 1024;
+/// Terms of one XPath expression. Windows has been seen to refuse 22, and other programs stop at this number.
+pub const XPATH_TERMS_MAX: usize = 20;
+/// Machines of a source whose subscriptions are watched. Beyond that, the one that has been silent longest is forgotten.
+pub const MACHINES_MAX: usize = 16 * 1024;
+/// Warnings about the machines of a source. One more counts the rest.
+pub const WARNINGS_MAX: usize = 10;
+/// Machines that one warning names.
+pub const NAMED_MACHINES_MAX: usize = 5;
+/// Characters of a machine's reason for ending a subscription that a warning quotes.
+pub const REASON_CHARS_MAX: usize = 200;

@@ -10,6 +10,10 @@ use quick_xml::events::{BytesStart, BytesText, Event};
 use crate::limits::{BATCH_EVENTS_MAX, BOOKMARK_BYTES_MAX};
 use crate::{Bookmark, Item, SldcError, batch};
 
+/// The errors with which a machine ends its subscriptions when it shuts down: the shutdown is in progress, and the
+/// service of the event log is gone.
+const SHUTDOWN_ERRORS: [&str; 2] = ["1115", "1717"];
+
 /// Why a request cannot be read. No variant quotes it.
 #[derive(Debug, thiserror::Error)]
 pub enum Malformed {
@@ -36,7 +40,6 @@ pub struct Request<'a> {
     /// The position after this message.
     pub bookmark: Option<Bookmark>,
     pub(crate) id: Cow<'a, str>,
-    pub(crate) operation: Option<Cow<'a, str>>,
 }
 
 /// What a machine says.
@@ -47,10 +50,17 @@ pub enum Message<'a> {
     /// It has had no events for a while.
     Heartbeat,
     Events(Vec<Item<'a>>),
-    /// It has stopped a subscription, for this reason.
-    SubscriptionEnd(String),
+    /// It has stopped a subscription.
+    SubscriptionEnd(Ending),
     /// It has finished an exchange, and wants no response.
     End,
+}
+
+/// Why a machine has stopped a subscription, with the reason in its own words.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Ending {
+    Shutdown(String),
+    Failure(String),
 }
 
 /// The headers that matter, as XML.
@@ -58,7 +68,6 @@ pub enum Message<'a> {
 struct Header<'a> {
     action: Option<Cow<'a, str>>,
     id: Option<Cow<'a, str>>,
-    operation: Option<Cow<'a, str>>,
     bookmark: Option<Cow<'a, str>>,
 }
 
@@ -80,7 +89,7 @@ impl<'a> Request<'a> {
                 Message::Events(vec![batch::dropped(unread(text, &reader))])
             }
             "http://schemas.xmlsoap.org/ws/2004/08/eventing/SubscriptionEnd" => {
-                Message::SubscriptionEnd(reason(&mut reader))
+                Message::SubscriptionEnd(ending(&mut reader))
             }
             "http://schemas.microsoft.com/wbem/wsman/1/wsman/End" => Message::End,
             _ => return Err(Malformed::UnknownAction),
@@ -93,8 +102,26 @@ impl<'a> Request<'a> {
             message,
             bookmark: bookmark.map(|xml| Bookmark(xml.to_owned())),
             id: header.id.ok_or(Malformed::Missing("MessageID"))?,
-            operation: header.operation,
         })
+    }
+
+    /// Returns what a batch has in common only with its repetitions. Their ids may differ, and the bookmark alone recurs
+    /// after a log is cleared.
+    pub fn fingerprint(&self) -> Option<String> {
+        let (Message::Events(items), Some(Bookmark(bookmark))) = (&self.message, &self.bookmark) else { return None };
+        // Two reports of dropped events may be equal, and still be two.
+        if !items.iter().any(|item| matches!(item, Item::Event(_))) {
+            return None;
+        }
+        let mut hasher = blake3::Hasher::new();
+        hasher.update(bookmark.as_bytes());
+        for item in items {
+            match item {
+                Item::Event(xml) => hasher.update(&(xml.len() as u64).to_le_bytes()).update(xml.as_bytes()),
+                Item::Dropped(count) => hasher.update(&count.to_le_bytes()),
+            };
+        }
+        Some(hasher.finalize().to_hex().to_string())
     }
 }
 
@@ -112,7 +139,6 @@ impl<'a> Header<'a> {
             let place = match element.local_name().as_ref() {
                 "Action" => &mut header.action,
                 "MessageID" => &mut header.id,
-                "OperationID" => &mut header.operation,
                 "Bookmark" => &mut header.bookmark,
                 "Body" => return Ok(header),
                 _ => continue,
@@ -145,23 +171,28 @@ fn events<'a>(text: &'a str, reader: &mut Reader<&'a [u8]>) -> Result<Vec<Item<'
 }
 
 /// Collects the status, the error code and the texts that follow them.
-fn reason(reader: &mut Reader<&[u8]>) -> String {
+fn ending(reader: &mut Reader<&[u8]>) -> Ending {
     let mut parts = Vec::new();
+    let mut is_shutdown = false;
     loop {
         match reader.read_event() {
             Ok(Event::Start(element)) if is_named(&element, "Status") => {
                 let status = reader.read_text(element.name()).map(BytesText::into_inner).unwrap_or_default();
+                is_shutdown |= status.trim_ascii().ends_with("/SourceShuttingDown");
                 parts.extend(status.trim_ascii().rsplit('/').next().map(str::to_owned));
             }
             Ok(Event::Start(element)) if is_named(&element, "WSManFault") => {
                 let code = element.try_get_attribute("Code").ok().flatten();
+                is_shutdown |= code.as_ref().is_some_and(|code| SHUTDOWN_ERRORS.contains(&&*code.value));
                 parts.extend(code.map(|code| format!("error {}", code.value)));
             }
             Ok(Event::Text(text)) if !parts.is_empty() && !text.trim_ascii().is_empty() => {
                 parts.push(text.trim_ascii().to_owned());
             }
-            Ok(Event::Eof) | Err(_) => return parts.join(", "),
+            Ok(Event::Eof) | Err(_) => break,
             Ok(_) => {}
         }
     }
+    let reason = parts.join(", ");
+    if is_shutdown { Ending::Shutdown(reason) } else { Ending::Failure(reason) }
 }

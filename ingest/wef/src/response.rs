@@ -60,24 +60,18 @@ impl Request<'_> {
         self.response("http://schemas.xmlsoap.org/ws/2004/09/enumeration/EnumerateResponse", &body)
     }
 
+    /// It has no `OperationID`. That would promise Robust Connection Support, with a cache of all responses (MS-WSMV
+    /// 3.1.4.1.39).
     fn response(&self, action: &str, body: &str) -> Vec<u8> {
         let id = guid(&["response", &self.id]);
         let request = self.id.trim_ascii();
-        let operation = self.operation.as_deref().map(str::trim_ascii).map(operation).unwrap_or_default();
         encode(&format!(
             "<s:Envelope xml:lang=\"en-US\" {NAMESPACES}><s:Header>\
              <a:Action>{action}</a:Action><a:MessageID>uuid:{id}</a:MessageID><a:To>{ANONYMOUS}</a:To>\
-             {operation}<a:RelatesTo>{request}</a:RelatesTo>\
+             <a:RelatesTo>{request}</a:RelatesTo>\
              </s:Header><s:Body>{body}</s:Body></s:Envelope>"
         ))
     }
-}
-
-fn operation(id: &str) -> String {
-    format!(
-        "<p:OperationID s:mustUnderstand=\"false\">{id}</p:OperationID>\
-         <p:SequenceId s:mustUnderstand=\"false\">1</p:SequenceId>"
-    )
 }
 
 impl Offer<'_> {
@@ -120,7 +114,7 @@ impl Offer<'_> {
     fn header(&self, settings: &Settings, request: &str) -> String {
         let name = &self.subscription.name;
         let id = guid(&["subscribe", request, name]);
-        let operation = operation(&format!("uuid:{}", guid(&["operation", request, name])));
+        let operation = guid(&["operation", request, name]);
         let format = if settings.messages { "RenderedText" } else { "Raw" };
         // Also beside a bookmark: a machine that disregards it should repeat events rather than skip them.
         let reads_existing = !settings.from_end || self.start == Start::Oldest;
@@ -132,7 +126,9 @@ impl Offer<'_> {
              <a:ReplyTo><a:Address s:mustUnderstand=\"true\">{ANONYMOUS}</a:Address></a:ReplyTo>\
              <a:Action s:mustUnderstand=\"true\">http://schemas.xmlsoap.org/ws/2004/08/eventing/Subscribe</a:Action>\
              <w:MaxEnvelopeSize s:mustUnderstand=\"true\">{ENVELOPE_BYTES}</w:MaxEnvelopeSize>\
-             <a:MessageID>uuid:{id}</a:MessageID>{operation}\
+             <a:MessageID>uuid:{id}</a:MessageID>\
+             <p:OperationID s:mustUnderstand=\"false\">uuid:{operation}</p:OperationID>\
+             <p:SequenceId s:mustUnderstand=\"false\">1</p:SequenceId>\
              <w:OptionSet xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\">\
              <w:Option Name=\"SubscriptionName\">{name}</w:Option>\
              <w:Option Name=\"Compression\">SLDC</w:Option>\

@@ -2,13 +2,11 @@
 
 use std::time::Duration;
 
-use quick_xml::escape::escape;
-use quick_xml::events::Event;
-use quick_xml::{Reader, XmlVersion};
 use vigil_model::tree::{Entry, Fault, Options};
 
 use crate::guid::guid;
 use crate::limits::{CHANNELS_MAX, QUERIES_BYTES_MAX, SUBSCRIPTIONS_MAX};
+use crate::{Clause, query, xpath};
 
 /// The longest `heartbeat` and `delay`. A connection may be idle for twice as long.
 const INTERVAL_MAX: Duration = Duration::from_secs(30 * 60);
@@ -36,15 +34,8 @@ pub struct Subscription {
     pub query: String,
     /// Whether it may leave out events of its channels.
     pub is_filtered: bool,
-}
-
-/// Why a `query` cannot be sent.
-#[derive(Debug, thiserror::Error)]
-enum QueryError {
-    #[error("it is not well-formed XML: {}", std::error::Error::source(.0).unwrap_or(.0))]
-    Xml(#[from] quick_xml::Error),
-    #[error("expected one <QueryList> with a <Select>, as the Event Viewer shows it; an expression belongs in `xpath`")]
-    NoList,
+    /// What the query consists of.
+    pub clauses: Vec<Clause>,
 }
 
 impl Default for Settings {
@@ -70,6 +61,14 @@ impl Settings {
             messages: options.flag("messages", usual.messages),
             from_end,
         }
+    }
+
+    /// Returns a warning for each subscription with an expression that Windows is likely to refuse.
+    pub fn warnings(&self) -> impl Iterator<Item = String> {
+        self.subscriptions.iter().filter_map(|Subscription { name, clauses, .. }| {
+            let doubt = clauses.iter().find_map(|clause| xpath::doubt(&clause.xpath))?;
+            Some(format!("subscription `{name}`: Windows is likely to refuse its XPath and to send nothing: {doubt}"))
+        })
     }
 
     /// Returns the subscription whose events are posted to this path.
@@ -124,52 +123,25 @@ impl Subscription {
         if let Some(channel) = channels.iter().find(|channel| channel.contains(',')) {
             options.fault(entry.at, format_args!("`channels`: put a list in brackets, as in [{channel}]"));
         }
-        let query = match (channels.as_slice(), options.text("xpath"), options.text("query")) {
-            ([_, ..], xpath, None) => query_list(&channels, xpath.map_or("*", |(_, xpath)| xpath)),
+        let (query, clauses) = match (channels.as_slice(), options.text("xpath"), options.text("query")) {
+            ([_, ..], xpath, None) => {
+                let selects = query::selects(&channels, xpath.map_or("*", |(_, xpath)| xpath));
+                (query::write(&selects), selects)
+            }
             ([], None, Some((at, query))) => {
-                if let Err(why) = check_query(query.trim()) {
+                let clauses = query::read(query.trim()).unwrap_or_else(|why| {
                     options.fault(at, format_args!("`query`: {why}"));
-                }
-                query.trim().to_owned()
+                    Vec::new()
+                });
+                (query.trim().to_owned(), clauses)
             }
             _ => {
                 options.fault(entry.at, "give either `channels`, with or without `xpath`, or a `query`");
-                String::new()
+                Default::default()
             }
         };
         options.finish();
-        let is_filtered = query != query_list(&channels, "*");
-        Subscription { name, query, is_filtered }
+        let is_filtered = query != query::write(&query::selects(&channels, "*"));
+        Subscription { name, query, is_filtered, clauses }
     }
-}
-
-fn query_list(channels: &[&str], xpath: &str) -> String {
-    let select = |channel: &&str| format!("<Select Path=\"{}\">{}</Select>", escape(*channel), escape(xpath.trim()));
-    let selects: String = channels.iter().map(select).collect();
-    format!("<QueryList><Query Id=\"0\">{selects}</Query></QueryList>")
-}
-
-/// One malformed query would keep a machine from reading any of its subscriptions.
-fn check_query(query: &str) -> Result<(), QueryError> {
-    let mut reader = Reader::from_str(query);
-    if !matches!(reader.read_event()?, Event::Start(list) if list.name().as_ref() == "QueryList") {
-        return Err(QueryError::NoList);
-    }
-    let mut selects = false;
-    let mut depth = 1;
-    while depth > 0 {
-        match reader.read_event()? {
-            Event::Start(element) => {
-                for attribute in element.attributes() {
-                    attribute.map_err(quick_xml::Error::from)?.normalized_value(XmlVersion::Implicit1_0)?;
-                }
-                selects |= element.name().as_ref() == "Select";
-                depth += 1;
-            }
-            Event::End(_) => depth -= 1,
-            Event::Eof => return Err(QueryError::NoList),
-            _ => {}
-        }
-    }
-    if selects && reader.read_event()? == Event::Eof { Ok(()) } else { Err(QueryError::NoList) }
 }

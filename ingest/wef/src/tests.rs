@@ -73,7 +73,8 @@ proptest! {
 
 #[test]
 fn missing_numbers_between_two_bookmarks_are_gaps() {
-    let bookmark = |record: u64| Bookmark(format!("<Bookmark Channel='security' RecordId='{record}'/>"));
+    let bookmark =
+        |record: u64| Bookmark(format!("<Bookmark Channel='security' RecordId='{record}'/>")).positions().unwrap();
     let event =
         |record: u64| Item::Event(format!("<EventRecordID>{record}</EventRecordID><Channel>Security</Channel>").into());
     let gaps = |batch: &[Item<'_>], last: u64| -> Vec<(u64, u64)> {
@@ -158,20 +159,25 @@ fn the_end_of_a_subscription_has_a_reason() {
         <f:WSManFault Code='5'><f:Message> No access. </f:Message></f:WSManFault></e:SubscriptionEnd>";
     let text = envelope("http://schemas.xmlsoap.org/ws/2004/08/eventing/SubscriptionEnd", "", body);
     let reason = "SourceCancelling, error 5, No access.".to_owned();
-    assert_eq!(Request::parse(&text).unwrap().message, Message::SubscriptionEnd(reason));
+    assert_eq!(Request::parse(&text).unwrap().message, Message::SubscriptionEnd(Ending::Failure(reason)));
+    for text in [text.replace("'5'", "'1717'"), text.replace("Cancelling", "ShuttingDown")] {
+        assert!(matches!(Request::parse(&text).unwrap().message, Message::SubscriptionEnd(Ending::Shutdown(_))));
+    }
 }
 
 #[test]
-fn an_acknowledgement_repeats_the_ids_exactly() {
+fn an_acknowledgement_names_its_request_and_promises_no_robust_connection() {
     let response = decode(&Request::parse(&batch(&[])).unwrap().acknowledgement()).unwrap();
-    for part in ["/wsman/Ack</a:Action>", "<a:RelatesTo>uuid:aB</a:RelatesTo>", ">uuid:op</p:OperationID>"] {
+    for part in ["/wsman/Ack</a:Action>", "<a:RelatesTo>uuid:aB</a:RelatesTo>"] {
         assert!(response.contains(part), "{part} in {response}");
     }
+    assert!(!response.contains("OperationID") && !response.contains("SequenceId"), "{response}");
 }
 
 /// Returns a well-formed list of one subscription, and its version.
 fn offered(settings: &Settings, query: &str, start: Start) -> (String, String) {
-    let subscription = Subscription { name: "main".to_owned(), query: query.to_owned(), is_filtered: true };
+    let subscription =
+        Subscription { name: "main".to_owned(), query: query.to_owned(), is_filtered: true, clauses: Vec::new() };
     let text = envelope("http://schemas.xmlsoap.org/ws/2004/09/enumeration/Enumerate", "", "");
     let origin = Origin { authority: "logs:5986", issuer: "AB12" };
     let offers = [Offer { subscription: &subscription, start }];
@@ -203,6 +209,8 @@ fn the_version_changes_with_the_settings_but_not_with_the_bookmark() {
 fn skips_are_found_by_channel() {
     let at = |a: u64, b: u64| {
         Bookmark(format!("<L><Bookmark Channel='A' RecordId='{a}'/><Bookmark Channel='B' RecordId='{b}'/></L>"))
+            .positions()
+            .unwrap()
     };
     assert_eq!(at(5, 9).skips_since(&at(5, 7)), [Skip { channel: "B".to_owned(), first: 8, last: 9 }]);
     assert_eq!(at(1, 7).skips_since(&at(u64::MAX, 7)), []);

@@ -12,7 +12,7 @@ use vigil_ingest::{Batch, DecoderConfig, Writer};
 use vigil_metrics::exposition::{Entry, Format, ParseError, Parser};
 use vigil_metrics::remote_write::{self, Version};
 use vigil_model::{Class, Record};
-use vigil_wef::{Item, Message, Request};
+use vigil_wef::{Bookmark, Item, Message, Request};
 
 use crate::{NOW, parts};
 
@@ -137,8 +137,8 @@ pub(crate) fn wef(body: &[u8]) {
     let Ok(text) = vigil_wef::decode(body) else { return };
     let Ok(request) = Request::parse(&text) else { return };
     request.acknowledgement();
-    if let Some(bookmark) = &request.bookmark {
-        assert_eq!(bookmark.skips_since(bookmark), []);
+    if let Some(Ok(positions)) = request.bookmark.as_ref().map(Bookmark::positions) {
+        assert_eq!(positions.skips_since(&positions), []);
     }
     let Message::Events(items) = &request.message else { return };
     let mut forwarded = Forwarded::new(DecoderConfig::default(), "machine", "subscription");

@@ -2,15 +2,13 @@
 
 use rustls::pki_types::CertificateDer;
 use sha1::{Digest, Sha1};
+use vigil_wef::MachineKey;
 use x509_parser::extensions::{GeneralName, ParsedExtension};
 use x509_parser::prelude::X509Certificate;
 
 /// The holder of a verified certificate.
 pub(super) struct Machine {
-    /// The first DNS name, or else the common name, in lower case.
-    pub(super) name: String,
-    /// Tells machines with the same short name apart, and outlasts a renewal.
-    pub(super) subject: Vec<u8>,
+    pub(super) key: MachineKey,
     /// The thumbprint of the issuing authority, by which Windows finds the certificate again for its events.
     pub(super) issuer: String,
 }
@@ -37,8 +35,7 @@ impl Machine {
         let is_issuer = |der: &&CertificateDer<'_>| parse(der).is_some_and(|authority| has_issued(&authority, &own));
         let issuer = authorities.iter().chain(chain).find(is_issuer).ok_or(Unidentified::UnknownIssuer)?;
         Ok(Machine {
-            name: name.to_lowercase(),
-            subject: own.subject().as_raw().to_vec(),
+            key: MachineKey { name: name.to_lowercase(), subject: own.subject().as_raw().to_vec() },
             issuer: Sha1::digest(issuer).iter().map(|byte| format!("{byte:02X}")).collect(),
         })
     }

@@ -1,7 +1,7 @@
 //! Serves Windows Event Forwarding over HTTPS.
 //!
 //! A batch is stored first, then its bookmark, and only then is it acknowledged. A crash in between repeats events, and
-//! loses none.
+//! loses none. A batch that comes again because its acknowledgement was lost is recognised by its fingerprint.
 
 mod bookmarks;
 mod exchange;
@@ -10,16 +10,19 @@ mod machine;
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::pin::pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use http_body_util::{BodyExt, Full};
 use hyper::body::{Bytes, Incoming};
 use hyper::header::{CONTENT_TYPE, HOST, HeaderValue};
+use hyper::http::request::Parts;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::net::TcpStream;
+use tokio::task::JoinError;
 use tokio::time::timeout;
 use tokio_rustls::server::TlsStream;
 use vigil_wef::limits::REQUEST_BYTES_MAX;
@@ -56,6 +59,8 @@ enum Failure {
     NotStored(#[from] NotStored),
     #[error("its bookmark is not accessible: {0}")]
     Bookmark(#[from] FileError),
+    #[error("a request was interrupted: {0}")]
+    Interrupted(#[from] JoinError),
 }
 
 impl Failure {
@@ -66,7 +71,9 @@ impl Failure {
             Failure::Slow => StatusCode::REQUEST_TIMEOUT,
             Failure::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,
             Failure::UnknownSubscription => StatusCode::NOT_FOUND,
-            Failure::Busy | Failure::NotStored(_) | Failure::Bookmark(_) => StatusCode::SERVICE_UNAVAILABLE,
+            Failure::Busy | Failure::NotStored(_) | Failure::Bookmark(_) | Failure::Interrupted(_) => {
+                StatusCode::SERVICE_UNAVAILABLE
+            }
         }
     }
 }
@@ -75,7 +82,7 @@ impl Failure {
 pub(crate) async fn serve(stream: TlsStream<TcpStream>, peer: SocketAddr, mut job: Job) {
     let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
     let machine = match Machine::of(chain, &job.client_authorities()) {
-        Ok(machine) => machine,
+        Ok(machine) => Arc::new(machine),
         Err(why) => return job.counts().turn_away(1, &format!("{} is refused: {why}", peer.ip()), job.now()),
     };
     let template = job.clone();
@@ -97,20 +104,20 @@ pub(crate) async fn serve(stream: TlsStream<TcpStream>, peer: SocketAddr, mut jo
 
 async fn respond(
     request: Request<Incoming>,
-    machine: &Machine,
+    machine: &Arc<Machine>,
     peer: SocketAddr,
     mut job: Job,
 ) -> Result<Response<Full<Bytes>>, Infallible> {
     job.changed();
     Ok(handle(request, machine, peer, &job).await.unwrap_or_else(|failure| {
-        job.note(&format!("{}: {failure}", machine.name));
+        job.note(&format!("{}: {failure}", machine.key.name));
         empty(failure.status())
     }))
 }
 
 async fn handle(
     request: Request<Incoming>,
-    machine: &Machine,
+    machine: &Arc<Machine>,
     peer: SocketAddr,
     job: &Job,
 ) -> Result<Response<Full<Bytes>>, Failure> {
@@ -125,8 +132,35 @@ async fn handle(
     if text.is_empty() {
         return Ok(empty(StatusCode::OK));
     }
-    let request = vigil_wef::Request::parse(&text)?;
-    let settings = job.source().spec.wef.as_ref().expect("a source with the input `wef` has its settings");
+    let subscription = settings(job).subscription_at(head.uri.path());
+    let lock = match subscription {
+        Some(it) => Some(job.bookmarks.file(&job.source().spec.name, &machine.key, &it.name).lock().await),
+        None => None,
+    };
+    // A machine that tires of waiting closes its connection, which ends this future but not the storing of its events.
+    // In a task, the bookmark still follows them, so that the repetition is recognised.
+    let machine = Arc::clone(machine);
+    let job = job.clone();
+    let task = tokio::spawn(async move {
+        let _until_answered = (lock, held);
+        answer(&head, &text, &machine, peer, &job).await
+    });
+    task.await?
+}
+
+fn settings(job: &Job) -> &vigil_wef::Settings {
+    job.source().spec.wef.as_ref().expect("a source with the input `wef` has its settings")
+}
+
+async fn answer(
+    head: &Parts,
+    text: &str,
+    machine: &Machine,
+    peer: SocketAddr,
+    job: &Job,
+) -> Result<Response<Full<Bytes>>, Failure> {
+    let request = vigil_wef::Request::parse(text)?;
+    let settings = settings(job);
     let exchange = Exchange { request: &request, machine, peer, settings, job };
     let body = match request.message {
         Message::End => return Ok(empty(StatusCode::NO_CONTENT)),

@@ -9,7 +9,7 @@ use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use vigil_ingest::{Format, InputKind, Spec};
 use vigil_wef::limits::REQUEST_BYTES_MAX;
-use vigil_wef::{Settings, Subscription};
+use vigil_wef::{Clause, Effect, Settings, Subscription};
 
 use crate::tls::{Authority, client, connect, secure};
 use crate::{TestSource, source, until};
@@ -20,7 +20,9 @@ struct Machine {
 }
 
 fn subscription() -> Subscription {
-    Subscription { name: "main".to_owned(), query: "<QueryList/>".to_owned(), is_filtered: true }
+    let select = |channel: &str| Clause { effect: Effect::Select, channel: channel.to_owned(), xpath: "*".to_owned() };
+    let clauses = ["Security", "System"].map(select).into();
+    Subscription { name: "main".to_owned(), query: "<QueryList/>".to_owned(), is_filtered: true, clauses }
 }
 
 fn envelope(action: &str, header: &str, body: &str) -> String {
@@ -127,5 +129,70 @@ async fn trouble_with_the_file_of_a_bookmark_repeats_events_instead_of_skipping_
     std::fs::write(&file, "{").expect("writable");
     assert!(machine.bookmark().await.expect("a bookmark").ends_with("/earliest"));
     assert!(machine.problem().contains("its bookmark is damaged"), "{}", machine.problem());
+    machine.at.stop().await;
+}
+
+fn forwarded(machine: &Machine) -> usize {
+    machine.at.kept.count() - machine.at.kept.texts("event.dataset").get("wef.notice").unwrap_or(&0)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_batch_that_is_sent_again_is_stored_once() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let machine = Machine::start(directory.path()).await;
+    for id in ["uuid:1", "uuid:1", "uuid:2"] {
+        assert_eq!(machine.send(batch("first").replace("uuid:1", id)).await, StatusCode::OK);
+    }
+    assert_eq!(forwarded(&machine), 1);
+    machine.at.stop().await;
+
+    let machine = Machine::start(directory.path()).await;
+    assert_eq!(machine.send(batch("first")).await, StatusCode::OK);
+    assert_eq!(forwarded(&machine), 0, "a restart changes nothing");
+    // A log that was cleared repeats its numbers with other events.
+    assert_eq!(machine.send(batch("first").replace(">1<", ">2<")).await, StatusCode::OK);
+    assert_eq!(forwarded(&machine), 1);
+    machine.at.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_batch_is_stored_once_if_its_machine_gave_up_waiting() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let machine = Machine::start(directory.path()).await;
+    let kept = &machine.at.kept;
+    kept.hold(true);
+    tokio::select! {
+        status = machine.send(batch("first")) => panic!("it was answered with {status}"),
+        () = until(|| kept.waiting() > 0, || "a submission".to_owned()) => {}
+    }
+    let again = tokio::join!(machine.send(batch("first")), async { kept.hold(false) });
+    assert_eq!((again.0, forwarded(&machine)), (StatusCode::OK, 1));
+    machine.at.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_malformed_bookmark_is_reported_and_never_offered() {
+    for entry in ["<Bookmark Channel=A RecordId='7'/>", "<Bookmark Channel='&x;'/>", "<Bookmark RecordId='7x'/>"] {
+        let directory = tempfile::tempdir().expect("a directory");
+        let machine = Machine::start(directory.path()).await;
+        assert_eq!((machine.send(batch(entry)).await, forwarded(&machine)), (StatusCode::OK, 1));
+        assert!(machine.problem().contains("its bookmark cannot be read"), "{}", machine.problem());
+        assert!(machine.bookmark().await.expect("a bookmark").ends_with("/earliest"));
+        machine.at.stop().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn notices_say_what_a_machine_was_offered_and_what_it_sends() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let machine = Machine::start(directory.path()).await;
+    machine.bookmark().await;
+    machine.bookmark().await;
+    assert_eq!(machine.send(batch("<Bookmark Channel='system' RecordId='7'/>")).await, StatusCode::OK);
+    let texts = |name| machine.at.kept.texts(name).into_iter().collect::<Vec<_>>();
+    assert_eq!(texts("event.action"), [("heartbeat".to_owned(), 1), ("subscription_offered".to_owned(), 1)]);
+    assert_eq!(texts("wef.offered"), [("Security, System".to_owned(), 2)]);
+    assert_eq!(texts("wef.sent"), [("System".to_owned(), 1)]);
+    assert_eq!(texts("wef.missing"), [("Security".to_owned(), 1)]);
     machine.at.stop().await;
 }

@@ -1,0 +1,128 @@
+//! Compares what each machine was offered with what it sends.
+//!
+//! A machine leaves out a channel that it lacks or may not read, and a subscription whose query it refuses. It reports
+//! neither, so the node infers both: from bookmarks that lack the channel, and from a subscription without heartbeats.
+//! Nothing is stored, because the next messages of a machine say it all again.
+
+#[cfg(test)]
+mod tests;
+mod warnings;
+
+use std::collections::BTreeMap;
+
+use vigil_model::Timestamp;
+
+use crate::limits::{MACHINES_MAX, REASON_CHARS_MAX};
+use crate::{Effect, Ending, Positions, Subscription};
+
+/// The machines of one source.
+#[derive(Debug, Default)]
+pub struct Roster(BTreeMap<MachineKey, Machine>);
+
+/// What a machine's certificate says.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct MachineKey {
+    /// The first DNS name, or else the common name, in lower case.
+    pub name: String,
+    /// Tells machines with the same short name apart, and outlasts a renewal.
+    pub subject: Vec<u8>,
+}
+
+#[derive(Debug)]
+struct Machine {
+    last_contact: Timestamp,
+    /// By the name of the subscription.
+    states: BTreeMap<String, State>,
+}
+
+/// What a machine does about one subscription.
+#[derive(Debug)]
+enum State {
+    Offered {
+        since: Timestamp,
+    },
+    Sending {
+        sent: Vec<String>,
+        missing: Vec<String>,
+        /// Since when the machine has been in touch only for other reasons.
+        silent_since: Option<Timestamp>,
+    },
+    Failed {
+        reason: String,
+    },
+}
+
+/// The channels of a subscription, as one machine serves them.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Coverage {
+    pub offered: Vec<String>,
+    /// Those in its bookmark.
+    pub sent: Vec<String>,
+    /// Those that its bookmark lacks.
+    pub missing: Vec<String>,
+}
+
+impl Subscription {
+    /// Divides its channels by a machine's positions. If those are unknown, none is sent and none is missing.
+    pub fn coverage(&self, positions: Option<&Positions>) -> Coverage {
+        let mut offered: Vec<String> = Vec::new();
+        for clause in self.clauses.iter().filter(|clause| clause.effect == Effect::Select) {
+            let is_known = offered.iter().any(|channel| channel.eq_ignore_ascii_case(&clause.channel));
+            if !is_known && !clause.channel.is_empty() {
+                offered.push(clause.channel.clone());
+            }
+        }
+        let Some(positions) = positions else { return Coverage { offered, ..Coverage::default() } };
+        let (sent, missing) = offered.iter().cloned().partition(|channel| positions.has(channel));
+        Coverage { offered, sent, missing }
+    }
+}
+
+impl Roster {
+    /// Records that a machine has fetched the subscriptions. Returns those that it was not known to have.
+    pub fn offer<'s>(&mut self, key: &MachineKey, all: &'s [Subscription], now: Timestamp) -> Vec<&'s Subscription> {
+        let states = &mut self.contact(key, now).states;
+        states.retain(|name, _| all.iter().any(|subscription| subscription.name == *name));
+        let new: Vec<&Subscription> = all.iter().filter(|offered| !states.contains_key(&offered.name)).collect();
+        states.extend(new.iter().map(|offered| (offered.name.clone(), State::Offered { since: now })));
+        new
+    }
+
+    /// Records a batch or a heartbeat.
+    pub fn hear(&mut self, key: &MachineKey, subscription: &Subscription, coverage: &Coverage, now: Timestamp) {
+        let Coverage { sent, missing, .. } = coverage;
+        let state = State::Sending { sent: sent.clone(), missing: missing.clone(), silent_since: None };
+        self.contact(key, now).states.insert(subscription.name.clone(), state);
+    }
+
+    /// Records the end of a subscription.
+    pub fn end(&mut self, key: &MachineKey, subscription: &Subscription, ending: &Ending, now: Timestamp) {
+        let machine = self.contact(key, now);
+        match ending {
+            // When it is back, it is judged afresh.
+            Ending::Shutdown(_) => drop(machine.states.remove(&subscription.name)),
+            Ending::Failure(reason) => {
+                let printable = reason.chars().map(|letter| if letter.is_control() { ' ' } else { letter });
+                let reason = printable.take(REASON_CHARS_MAX).collect();
+                machine.states.insert(subscription.name.clone(), State::Failed { reason });
+            }
+        }
+    }
+
+    fn contact(&mut self, key: &MachineKey, now: Timestamp) -> &mut Machine {
+        if self.0.len() >= MACHINES_MAX
+            && !self.0.contains_key(key)
+            && let Some((stalest, _)) = self.0.iter().min_by_key(|(_, machine)| machine.last_contact)
+        {
+            self.0.remove(&stalest.clone());
+        }
+        let machine = self.0.entry(key.clone()).or_insert(Machine { last_contact: now, states: BTreeMap::new() });
+        machine.last_contact = now;
+        for state in machine.states.values_mut() {
+            if let State::Sending { silent_since, .. } = state {
+                silent_since.get_or_insert(now);
+            }
+        }
+        machine
+    }
+}
