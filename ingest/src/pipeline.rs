@@ -36,6 +36,8 @@ pub struct Pipeline {
 struct Step {
     name: &'static str,
     stage: Arc<dyn Stage>,
+    /// Its index in the settings, if it is listed there.
+    item: Option<usize>,
     dropped: AtomicU64,
     /// Number of events that went past it because their request had an idempotency key.
     bypassed: AtomicU64,
@@ -59,6 +61,15 @@ impl Pipeline {
 
     /// Parses a list of stages, each a name with optional options. Errors go to `making.faults`.
     pub fn read(node: &Node, making: &mut StageContext<'_>) -> Pipeline {
+        Pipeline::read_sharing(node, &[], making)
+    }
+
+    /// Parses the list of this pipeline again. The result has its own state and counters, but the same tables.
+    pub(crate) fn read_again(&self, node: &Node, making: &mut StageContext<'_>) -> Pipeline {
+        Pipeline::read_sharing(node, &self.steps, making)
+    }
+
+    fn read_sharing(node: &Node, earlier: &[Step], making: &mut StageContext<'_>) -> Pipeline {
         let items = match &node.content {
             Content::List(items) => items.as_slice(),
             Content::Nothing => &[],
@@ -72,7 +83,7 @@ impl Pipeline {
             let message = format!("{} stages are more than {STAGES_MAX}", items.len());
             making.faults.push(Fault { at: node.at, message });
         }
-        let Pipeline { mut steps, plugins } = Pipeline::as_listed(items, making);
+        let Pipeline { mut steps, plugins } = Pipeline::as_listed(items, earlier, making);
         if !steps.iter().any(|step| step.stage.scrubs()) {
             let position = usize::from(steps.first().is_some_and(|step| step.name == "normalise"));
             steps.insert(position, Step::bare("scrub", making));
@@ -88,11 +99,13 @@ impl Pipeline {
         Pipeline { steps, plugins }
     }
 
-    fn as_listed(items: &[Node], making: &mut StageContext<'_>) -> Pipeline {
+    fn as_listed(items: &[Node], earlier: &[Step], making: &mut StageContext<'_>) -> Pipeline {
         let mut steps = Vec::new();
         let mut plugins = Vec::new();
-        for item in items {
-            let Some(step) = read_step(item, making) else { continue };
+        for (index, item) in items.iter().enumerate() {
+            let shared = earlier.iter().find(|step| step.item == Some(index) && step.stage.holds_tables());
+            let Some(mut step) = shared.map(Step::again).or_else(|| read_step(item, making)) else { continue };
+            step.item = Some(index);
             if let Some(name) = step.stage.plugin() {
                 plugins.push(name.to_owned());
             } else if plugins.is_empty() || step.stage.scrubs() {
@@ -260,7 +273,7 @@ fn scrubbing_after_normalise(mut steps: Vec<Step>) -> Vec<Step> {
 
 impl Step {
     fn new(name: &'static str, stage: Arc<dyn Stage>) -> Step {
-        Step { name, stage, dropped: AtomicU64::new(0), bypassed: AtomicU64::new(0) }
+        Step { name, stage, item: None, dropped: AtomicU64::new(0), bypassed: AtomicU64::new(0) }
     }
 
     /// Returns a second run of the same stage.

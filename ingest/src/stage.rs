@@ -62,6 +62,11 @@ pub trait Stage: Send + Sync {
         false
     }
 
+    /// Whether it only looks values up in files or lists. All sources of the top-level pipeline share such a stage.
+    fn holds_tables(&self) -> bool {
+        false
+    }
+
     /// Whether spans pass through it. A stage that thins out or reinterprets log events would tear traces apart.
     fn applies_to_spans(&self) -> bool {
         !self.remembers()

@@ -21,8 +21,7 @@ use vigil_model::tree::Options;
 /// `making.faults`; if there are any, do not use the result.
 pub fn read_sources(sources: Option<&Node>, pipeline: Option<&Node>, making: &mut StageContext<'_>) -> Sources {
     // Parse it once to report errors, then again for each source, because stages keep state and counters per source.
-    drop(pipeline.map(|node| Pipeline::read(node, making)));
-    let usual = Usual(pipeline);
+    let usual = Usual(pipeline.map(|node| (node, Pipeline::read(node, making))));
     let entries = sources.map(|node| entries(node, making)).unwrap_or_default();
     let mut read: Vec<Source> = entries.iter().filter_map(|entry| source(entry, &usual, making)).collect();
     if let Some(second) = read.iter().filter(|source| source.spec.host.is_some() && source.spec.enabled).nth(1)
@@ -46,13 +45,13 @@ pub fn read_sources(sources: Option<&Node>, pipeline: Option<&Node>, making: &mu
 }
 
 /// The stages of every source that lists none.
-struct Usual<'t>(Option<&'t Node>);
+struct Usual<'t>(Option<(&'t Node, Pipeline)>);
 
 impl Usual<'_> {
     fn pipeline(&self, making: &mut StageContext<'_>) -> Arc<Pipeline> {
-        let Some(node) = self.0 else { return Pipeline::usual() };
+        let Some((node, first)) = &self.0 else { return Pipeline::usual() };
         let known = (making.faults.len(), making.warnings.len());
-        let pipeline = Pipeline::read(node, making);
+        let pipeline = first.read_again(node, making);
         making.faults.truncate(known.0);
         making.warnings.truncate(known.1);
         Arc::new(pipeline)
@@ -337,6 +336,46 @@ mod tests {
         let pipelines: Vec<_> = read.all().map(|source| Arc::as_ptr(&source.decoder_config.pipeline)).collect();
         let different: BTreeSet<_> = pipelines.iter().collect();
         assert_eq!(different.len(), pipelines.len());
+    }
+
+    #[test]
+    fn files_of_the_common_stages_are_loaded_once() {
+        struct Counted(std::cell::Cell<usize>);
+        impl crate::Files for Counted {
+            fn read(&self, _: &str) -> Result<Arc<Vec<u8>>, vigil_model::Cause> {
+                self.0.update(|reads| reads + 1);
+                Ok(Arc::new(b"ip,kind\n192.0.2.7,bot\n".to_vec()))
+            }
+        }
+        let files = Counted(0.into());
+        let mut making = StageContext { files: &files, ..StageContext::bare() };
+        let pipeline = tree("[{threat: {lists: f}}, {limit: {rate: 1/s}}, {lookup: {file: f, key: ip, add: [kind]}}]");
+        let read = read_sources(Some(&tree("{a: {input: loki}}")), Some(&pipeline), &mut making);
+        assert_eq!((files.0.get(), making.faults), (2, vec![]));
+        assert!(read.all().all(|source| source.decoder_config.pipeline.threat_lists().count() == 1));
+    }
+
+    #[test]
+    fn an_xpath_that_windows_would_refuse_causes_a_warning() {
+        let source = "{wef: {listen: 'tls://0.0.0.0:1', tls_cert: a, tls_key: b, client_ca: c, \
+                      subscriptions: {logons: {channels: [Security, System], xpath: '*[System[EventID == 4624]]'}}}}";
+        let mut making = StageContext::bare();
+        read_sources(Some(&tree(source)), None, &mut making);
+        assert_eq!((making.faults, making.warnings.len()), (vec![], 1));
+        assert!(making.warnings[0].message.contains("subscription `logons`"), "{:?}", making.warnings);
+    }
+
+    #[test]
+    fn a_long_list_of_event_ids_is_spread_over_several_selects() {
+        let ids: Vec<String> = (1..=30).map(|id| format!("EventID={id}")).collect();
+        let source = "{wef: {listen: 'tls://0.0.0.0:1', tls_cert: a, tls_key: b, client_ca: c, \
+                      subscriptions: {logons: {channels: Security, xpath: '*[System[(IDS)]]'}}}}";
+        let mut making = StageContext::bare();
+        let read = read_sources(Some(&tree(&source.replace("IDS", &ids.join(" or ")))), None, &mut making);
+        let settings = read.all().find_map(|source| source.spec.wef.as_ref()).unwrap();
+        let query = &settings.subscriptions[0].query;
+        assert_eq!((query.matches("<Select ").count(), query.matches("EventID=").count()), (2, 30), "{query}");
+        assert_eq!(making.warnings, []);
     }
 
     #[test]

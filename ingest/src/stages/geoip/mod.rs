@@ -137,6 +137,10 @@ struct Location {
 }
 
 impl Stage for GeoIp {
+    fn holds_tables(&self) -> bool {
+        true
+    }
+
     fn apply(&self, event: &mut Event<'_>) -> StageOutcome {
         let Some(address) = event.text(&self.field).and_then(address).filter(|address| is_public(*address)) else {
             return StageOutcome::Keep;

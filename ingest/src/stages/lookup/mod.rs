@@ -86,6 +86,10 @@ struct Lookup {
 }
 
 impl Stage for Lookup {
+    fn holds_tables(&self) -> bool {
+        true
+    }
+
     fn apply(&self, event: &mut Event<'_>) -> StageOutcome {
         let row = match event.fields.get(&self.key) {
             None => None,

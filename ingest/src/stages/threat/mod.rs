@@ -92,6 +92,10 @@ struct Found {
 }
 
 impl Stage for Threat {
+    fn holds_tables(&self) -> bool {
+        true
+    }
+
     fn threat_lists(&self) -> Vec<Arc<ThreatList>> {
         self.bad.iter().chain(&self.good).cloned().collect()
     }
