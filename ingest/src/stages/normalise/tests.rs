@@ -209,3 +209,19 @@ proptest! {
         prop_assert_eq!(fields.contains("clock_skew_ms"), ahead > 600_000 || sent.contains_key("clock_skew_ms"));
     }
 }
+
+#[test]
+fn a_flat_windows_event_gets_the_time_of_its_creation_instead_of_that_of_reading() {
+    let time_of = |json: &str| {
+        let mut fields = fields(json);
+        let mut event = Event { fields: &mut fields, time: NOW, time_assumed: false, now: NOW };
+        stage("normalise", "").apply(&mut event);
+        event.time
+    };
+    let event = r#"{"ProviderName":"P","EventID":7036,"Channel":"System","TimeCreated":"2026-01-02 05:04:05 +0200"}"#;
+    let created = "2026-01-02T03:04:05Z".parse().unwrap();
+    assert_eq!(time_of(event), created);
+    assert_eq!(time_of(&serde_json::json!({"message": event}).to_string()), created);
+    assert_eq!(time_of(&event.replace(" +0200", "")), NOW, "its zone is unknown");
+    assert_eq!(time_of(r#"{"TimeCreated":"2026-01-02 05:04:05 +0200"}"#), NOW, "it is not from Windows");
+}

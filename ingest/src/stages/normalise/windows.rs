@@ -10,7 +10,7 @@
 //! | Sysmon for Linux, OpenTelemetry's `raw` | the XML as the message |
 //! | Wazuh; converters of EVTX | `win.system.eventID`; `Event.System.EventID` |
 
-use vigil_model::{RecordBuilder, Value};
+use vigil_model::{RecordBuilder, Timestamp, Value};
 
 use super::{add_all, take_time};
 use crate::event::{SOURCE, SOURCE_EXTRACTED};
@@ -108,6 +108,7 @@ const ALIASES_MAX: usize = 64;
 
 /// Normalises an event whose header and data are already separate fields.
 pub(super) fn flat(event: &mut Event<'_>) {
+    take_time(event, created(event.fields));
     if let Some(computer) = event.text("Computer")
         && !event.fields.contains("host.name")
     {
@@ -124,6 +125,16 @@ pub(super) fn flat(event: &mut Event<'_>) {
     for name in spaced.map(str::to_owned).collect::<Vec<_>>() {
         alias(event, &name, &name.replace(' ', ""));
     }
+}
+
+/// Returns the time in `TimeCreated`, beside which Fluent Bit sends the time of reading under a more usual name. It
+/// counts only with an offset, since a stage does not know the zone of its source.
+fn created(fields: &RecordBuilder) -> Option<Timestamp> {
+    let value = fields.get("TimeCreated")?;
+    let text = value.as_str()?;
+    let (_, time_of_day) = text.split_once(':')?;
+    let has_offset = time_of_day.contains(['+', '-', 'Z']);
+    if has_offset { time::read(value, false, &SourceZone::utc()) } else { None }
 }
 
 /// Copies a short value to `alias`, unless that name is taken.
@@ -167,6 +178,7 @@ pub(super) fn from_line(event: &mut Event<'_>, n: usize) {
         put(&mut found, name, value);
     }
     sent.get("message").into_iter().for_each(|message| put(&mut found, "Message", message));
+    take_time(event, created(&sent));
     add_all(event, &found);
 }
 
