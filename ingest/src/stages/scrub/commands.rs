@@ -10,7 +10,7 @@ use super::bytes::{ahead, byte_at, byte_before, contains, has_at, is_one_of, run
 use super::finding::{Cut, Kind};
 use super::heuristics::{is_plain_word, is_random, like_a_generated_password, like_a_password};
 use super::judge::{ValueContext, is_secret, password_after_user};
-use super::names::NameClass;
+use super::names::{NameClass, built_in};
 use super::trie::Trie;
 use super::values::{Quote, is_name_byte, literal, unwrapped};
 
@@ -43,6 +43,8 @@ pub(crate) struct Command {
     pending: Option<PasswordArg>,
     operands: usize,
     has_options: bool,
+    /// Whether the previous word names a password.
+    is_after_secret_name: bool,
 }
 
 impl Command {
@@ -72,6 +74,8 @@ impl Command {
             !matches!(word, [b'-' | b'/' | b'\\' | b'>', ..] | [_, b':'] | [b'*'] | [_, b'>', ..]) || is_file(word);
         self.operands += usize::from(operand);
         self.has_options |= !operand;
+        let names_secret = matches!(self.takes, [PasswordArg::ValueOfName(_), ..]) && names_password(word);
+        let is_after_secret_name = std::mem::replace(&mut self.is_after_secret_name, names_secret);
         for takes in self.takes {
             match *takes {
                 PasswordArg::OperandNoWord(_) if !self.has_options && is_plain_word(word) => {}
@@ -91,7 +95,8 @@ impl Command {
                     return value(*takes, word, flag.len());
                 }
                 PasswordArg::Attached(_) => {}
-                PasswordArg::Flag(flag) | PasswordArg::UserAnd(flag, _) => {
+                PasswordArg::ValueOfName(_) if !is_after_secret_name => {}
+                PasswordArg::Flag(flag) | PasswordArg::UserAnd(flag, _) | PasswordArg::ValueOfName(flag) => {
                     let windows = flag.starts_with('/');
                     if word.starts_with(flag.as_bytes()) || (windows && has_at(word, 0, flag)) {
                         match word.get(flag.len()) {
@@ -135,6 +140,11 @@ impl Command {
         let (_, subcommand, takes) = PROGRAMS[*program];
         Some(Command { name, takes: if subcommand.is_empty() { takes } else { &[] }, ..Command::default() })
     }
+}
+
+/// iSCSI appends `_in` to the name of the password with which a target proves itself.
+fn names_password(word: &[u8]) -> bool {
+    built_in(word.strip_suffix(b"_in").unwrap_or(word)) == NameClass::Password
 }
 
 /// `mysql` is also a user, directory or container: `find /var/lib/mysql -print`, `--name mysql -p3306:3306`.
@@ -199,10 +209,10 @@ fn next_word(text: &[u8], from: usize) -> Option<(Range<usize>, usize)> {
     if start == from || b"\n\r|;&)]}".contains(&byte_at(text, start)) {
         return None;
     }
-    // Options with an attached quoted value, `ann:"…"`, and the `a1="…"` of audit records.
+    // Options with an attached quoted value, `ann:"…"`, the `a1="…"` of audit records, and Python's `u'…'`.
     let head = run_end(text, start, 64, |byte| is_name_byte(byte) || b"[]=:/".contains(&byte));
     let quote = Quote::at(text, head);
-    let indexed = matches!(text[start..head], [] | [b'a', .., b'0'..=b'9' | b']', b'=']);
+    let indexed = matches!(text[start..head], [] | [b'u' | b'b'] | [b'a', .., b'0'..=b'9' | b']', b'=']);
     if quote.is_some() && (indexed || matches!(text[start..head], [b'-', _] | [.., b'=' | b':'])) {
         let end = quote.end(text, head + quote.len());
         let next = end + Quote::at(text, end).len();

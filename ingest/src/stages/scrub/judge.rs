@@ -12,7 +12,7 @@
 //! Empty values, null, booleans, states (`authorization=allowed`), references (`vault:kv/shop#db`), directories (`pwd:
 //! /srv/app`), parser messages (`unexpected token: RBRACE`), causes of errors and code in tracebacks are kept.
 
-use super::bytes::{ahead, has_at, is_one_of};
+use super::bytes::{ahead, byte_at, has_at, is_one_of, run_end};
 use super::finding::REDACTED;
 use super::heuristics::{
     drawn, is_opaque, is_plain_word, is_random, like_a_generated_password, like_a_key, like_a_password, of_all_kinds,
@@ -60,7 +60,8 @@ pub(crate) fn is_secret(name_class: NameClass, value: &[u8], place: ValueContext
                 || (value.len() <= 6
                     && value.iter().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_punctuation())))
         }
-        NameClass::Authorization | NameClass::Cookie => !count(),
+        NameClass::Authorization => !count(),
+        NameClass::Cookie => !count() && flow_cookie_end(value) != Some(value.len()),
         NameClass::Credentials => value.len() > 3 && (place == ValueContext::Field || !is_plain_word(value)),
         NameClass::Pass => !number() || (value.len() >= 6 && value.iter().all(u8::is_ascii_digit)),
         NameClass::Code => is_code(value) || is_random(value) || (value.len() >= 8 && like_a_password(value)),
@@ -157,6 +158,25 @@ pub(crate) fn is_directory(name: &[u8], value: &[u8]) -> bool {
     let name = name.rsplit(|byte| *byte == b'.').next().unwrap_or_default();
     let mut first = path.iter().take(32).take_while(|byte| !b"/ \"".contains(byte));
     matches!(name, b"PWD" | b"OLDPWD") || (name == b"pwd" && first.all(u8::is_ascii_lowercase))
+}
+
+/// Returns the end of the number that a text starts with, if that is the `cookie` by which OpenFlow names a flow. It has
+/// 64 bits. Open vSwitch writes it with `0x`, and Ryu in decimal before the next member of its message.
+pub(crate) fn flow_cookie_end(text: &[u8]) -> Option<usize> {
+    let is_hexadecimal = text.starts_with(b"0x");
+    let digits_end = if is_hexadecimal {
+        run_end(text, "0x".len(), 16, |byte| byte.is_ascii_hexdigit())
+    } else {
+        run_end(text, 0, 20, |byte| byte.is_ascii_digit())
+    };
+    // Python 2 marks a long number.
+    let end = digits_end + usize::from(byte_at(text, digits_end) == b'L');
+    let is_cookie = if is_hexadecimal {
+        end == text.len() || b",/ )\n".contains(&text[end])
+    } else {
+        has_at(text, end, ",cookie_mask=") || has_at(text, end, ",duration_")
+    };
+    is_cookie.then_some(end)
 }
 
 /// Matches `namespace/name`.

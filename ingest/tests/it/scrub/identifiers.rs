@@ -45,3 +45,16 @@ fn the_name_of_a_secret_of_kubernetes_stays_in_a_metric() {
     assert!(!survives(series, "9f86d081884c7d659a2feaa0c55ad015"));
     assert!(!survives(r#"{"__name__":"logins_total","secret":"$"}"#, "shop-tls"));
 }
+
+#[test]
+fn the_cookie_of_a_flow_is_a_number() {
+    let lines = "OFPFlowMod(command=3,cookie=0x9d3f61c07be24a15L,cookie_mask=0)
+        OFPFlowStats(byte_count=0,cookie=11330882356478822933L,duration_sec=7)
+        cookie=0x9d3f61c07be24a15, duration=7.1s, table=0
+        ovs-ofctl del-flows br-int cookie=0x9d3f61c07be24a15/-1
+        cookie=«0x9d3f61c07be24a159d3f61c07be24a15»
+        cookie=«9d3f61c07be24a15»
+        cookie=«11330882356478822933»
+        token=«0x9d3f61c07be24a15»";
+    super::assert_masks(super::usual(), lines);
+}

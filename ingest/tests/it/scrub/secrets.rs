@@ -163,3 +163,14 @@ fn findings_say_where_they_are() {
         found.iter().map(|found| (found.kind.name(), &text[found.span.clone()], &*found.with)).collect();
     assert_eq!(shown, [("names", "x", "***REDACTED***"), ("ssn", "123-45-6789", "***-**-6789")]);
 }
+
+#[test]
+fn a_value_is_masked_if_an_earlier_argument_names_a_secret() {
+    let lines = "iscsiadm -m node --op update -n node.session.auth.password -v «tulip2031»
+        iscsiadm -m node --name=node.session.auth.password_in --value=«tulip2031»
+        run ('iscsiadm', '-m', 'node', '-T', u'iqn.a:b', '-n', 'node.session.auth.password', '-v', u'«tulip2031»'), 1
+        iscsiadm -n node.session.auth.password -v «tulip2031» -n node.session.auth.username -v ann2031
+        iscsiadm -m node --op update -n node.startup -v automatic
+        run [u'redis-cli', u'-a', u'«tulip2031»']";
+    super::assert_masks(usual(), lines);
+}

@@ -1,6 +1,6 @@
 //! How well-known programs take a password. Options with a secret name, such as `--password`, need no entry.
 
-use PasswordArg::{Attached, Flag, Operand, OperandNoWord, UserAnd};
+use PasswordArg::{Attached, Flag, Operand, OperandNoWord, UserAnd, ValueOfName};
 
 #[derive(Clone, Copy)]
 pub(super) enum PasswordArg {
@@ -10,6 +10,8 @@ pub(super) enum PasswordArg {
     Attached(&'static str),
     /// An option whose value is a user name, this separator and the password.
     UserAnd(&'static str, u8),
+    /// Like `Flag`, but only if the word before it ends with the name of a secret: `-n auth.password -v secret`.
+    ValueOfName(&'static str),
     /// The argument with this index, not counting options, shares and drives.
     Operand(usize),
     /// Like `Operand`, for a program name that also occurs in prose: a plain word counts only after an option.
@@ -45,6 +47,7 @@ pub(super) const PROGRAMS: &[Program] = &[
     (&["openssl"], "enc", &[Flag("-k"), Flag("-K")]),
     (&["openssl"], "passwd", &[OperandNoWord(0)]),
     (&["az"], "keyvault", &[Flag("--value")]),
+    (&["iscsiadm"], "", &[ValueOfName("-v"), ValueOfName("--value")]),
     (&["signtool"], "", &[Flag("/p")]),
     (&["xfreerdp"], "", &[Attached("/p:"), Attached("/pth:")]),
     (&["schtasks"], "", &[Flag("/p"), Flag("/rp")]),

@@ -10,7 +10,9 @@ use crate::stages::scrub::bytes::{
 use crate::stages::scrub::extent::resumes_sentence;
 use crate::stages::scrub::finding::{Cut, REDACTED};
 use crate::stages::scrub::heuristics::{drawn, is_opaque, is_plain_word, is_random, like_a_password, of_all_kinds};
-use crate::stages::scrub::judge::{ValueContext, is_directory, is_environment_key, is_reference, is_secret};
+use crate::stages::scrub::judge::{
+    ValueContext, flow_cookie_end, is_directory, is_environment_key, is_reference, is_secret,
+};
 use crate::stages::scrub::names::{NameClass, Names, built_in};
 use crate::stages::scrub::values::{
     Quote, bracket_end, closes, header_end, is_escape, is_name_byte, line_end, literal, unwrapped,
@@ -201,6 +203,9 @@ impl Pair {
 
     fn unquoted(&self, text: &[u8], from: usize, names: &Names) -> Option<Range<usize>> {
         let name_class = self.name.name_class;
+        if name_class == NameClass::Cookie && flow_cookie_end(&text[from..]).is_some() {
+            return None;
+        }
         if name_class != NameClass::Password
             && let Some(span) = scheme::credentials(text, from, name_class)
         {
