@@ -14,7 +14,7 @@ mod clock_time;
 use vigil_model::Timestamp;
 
 pub(crate) use self::clock_time::time_of_day;
-use self::clock_time::{fraction, zone};
+use self::clock_time::{fraction, time_after_date, zone};
 use super::SourceZone;
 use super::civil::{self, Civil, Zone};
 use super::date_memory::NumericDate;
@@ -293,7 +293,7 @@ fn date_and_time(date: TimestampParts, rest: &str) -> Option<(TimestampParts, &s
         [b'0'..=b'2', ..] => rest,
         _ => return None,
     };
-    let (civil, rest) = time_of_day(clock)?;
+    let (civil, rest) = time_after_date(clock)?;
     let minutes = if clock.as_bytes().get(2) == Some(&b'.') { minutes_east(rest) } else { None };
     let (zone, rest) = minutes.map_or_else(|| zone(rest), |(zone, rest)| (Some(zone), rest));
     let Civil { year, month, day, .. } = date.civil;

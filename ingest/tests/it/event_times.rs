@@ -110,3 +110,10 @@ fn a_stated_zone_or_half_day_counts() {
     check(Format::Syslog, "<13>Aug  1 12:00:00 h LEEF: 1.0|V|P|1|e|src=1.2.3.4#011usrName=a", &["source.ip user.name"]);
     check(Format::Ndjson, r#"{"job":4,"Records":[{"eventTime":"2026-08-01T12:00:00Z"}]}"#, &["job 2026-08-01T12"]);
 }
+
+#[test]
+fn a_time_after_a_date_needs_no_leading_zeros() {
+    let log = "20260801-23:1:5:778|Steps|7|a\n20260801-23:1:15:778|Steps|7|b\n20260801-23:11:5:778|Steps|7|c\n";
+    let times = ["2026-08-01T23:01:05.778", "2026-08-01T23:01:15.778", "2026-08-01T23:11:05.778"];
+    check(Format::Detect, log, &times);
+}

@@ -25,6 +25,23 @@ pub(crate) fn time_of_day(text: &str) -> Option<(Civil, &str)> {
         }
         _ => return None,
     };
+    after_seconds(hour, minute, second, rest)
+}
+
+/// Like [`time_of_day`], but also `23:1:5`. Without a date before it, that could be anything.
+pub(super) fn time_after_date(text: &str) -> Option<(Civil, &str)> {
+    time_with_colons(text).or_else(|| time_of_day(text))
+}
+
+fn time_with_colons(text: &str) -> Option<(Civil, &str)> {
+    let (hour, _, rest) = number(text, 2)?;
+    let (minute, _, rest) = number(rest.strip_prefix(':')?, 2)?;
+    let (second, _, rest) = number(rest.strip_prefix(':')?, 2)?;
+    after_seconds(hour, minute, second, rest)
+}
+
+/// Completes a time with its fraction and its half of the day.
+fn after_seconds(hour: i64, minute: i64, second: i64, rest: &str) -> Option<(Civil, &str)> {
     let (nanos, rest) = fine_fraction(rest).unwrap_or_else(|| fraction(rest));
     let (hour, rest) = half_day(hour, rest)?;
     let valid = hour < 24 && minute < 60 && second <= 60;
