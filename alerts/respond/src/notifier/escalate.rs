@@ -15,7 +15,7 @@ use super::survey::{Escalation, Survey};
 use super::{EVALUATION_INTERVAL_MIN, Effect, Notifier, earliest};
 use crate::action::{ActionKind, Recorded};
 use crate::escalation::{Gap, Plan, Position, Skipped, Stage, StepRecord, person_of};
-use crate::incidents::{Incident, State};
+use crate::incidents::Incident;
 use crate::limits::{NOTICE_INCIDENTS_MAX, STEP_UNHEARD_MAX};
 use crate::settings::{Receiver, Settings};
 
@@ -54,9 +54,6 @@ impl Notifier {
         let mut wake_at = survey.next_page;
         for escalation in &survey.escalations {
             let incident = &survey.incidents[escalation.incident];
-            if let State::Acknowledged(acknowledged) = &incident.state {
-                wake_at = earliest(wake_at, acknowledged.until);
-            }
             if roster.in_step && incident.state.is_over() {
                 self.steps.note_end(incident);
             }

@@ -137,7 +137,7 @@ pub struct Notifier {
 
 /// Minimum milliseconds between two full evaluations.
 const EVALUATION_INTERVAL_MIN: i64 = 250;
-/// Maximum milliseconds until an expired acknowledgement or the end of quiet hours is noticed.
+/// Maximum milliseconds until the end of quiet hours or of a muted interval is noticed.
 const EVALUATION_INTERVAL_MAX: i64 = 60_000;
 /// Milliseconds between two searches for records that have expired.
 const FORGET_EVERY: i64 = 3_600_000;
@@ -445,6 +445,9 @@ impl Notifier {
 
         let mut wake_at = earliest(self.next_change_by_time(now), self.obstacles.next_change(now));
         wake_at = earliest(wake_at, self.escalate(&survey, now, effects));
+        // Members that noticed it at different times could each take the same moment for their turn.
+        let lapse = survey.next_lapse().map(|at| at.max(now.plus_millis(EVALUATION_INTERVAL_MIN)));
+        wake_at = earliest(wake_at, lapse);
         let mut decided = Vec::new();
         for topic in pacing::most_severe_first(&survey) {
             // Taken out while `decide` borrows `self`.
