@@ -277,11 +277,11 @@ impl Incidents {
 
     /// Returns the actions on an incident, under any of its ids, in order.
     fn about(&self, names: &[IncidentId]) -> impl Iterator<Item = &Arc<Recorded>> {
-        let of_names = names.iter().filter_map(|name| self.by_incident.get(name));
+        let mut of_names = names.iter().filter_map(|name| self.by_incident.get(name));
         let mut merged = self.decisions_of_sole_site(names);
         // Every evaluation asks this several times for each incident, and most have one name.
         if names.len() == 1 && merged.is_empty() {
-            return of_names.last().into_iter().flatten().chain(merged);
+            return of_names.next().into_iter().flatten().chain(merged);
         }
         merged.extend(of_names.flatten());
         merged.sort_by_key(|recorded| recorded.key());
