@@ -202,6 +202,7 @@ async fn a_sniffing_client_gets_the_address_that_it_has_used() {
     ] {
         for path in ["/_nodes/http", "/_nodes/_all/http"] {
             let request = Request::get(path).header("host", host).header("x-forwarded-proto", scheme);
+            let request = request.header("user-agent", "elasticsearch-ruby/7.17.1 (RUBY_VERSION: 3.1.2)");
             let answer = node.send(request.body(Body::empty()).expect("a request")).await.json();
             let nodes: Vec<&Value> = answer["nodes"].as_object().expect("a map").values().collect();
             assert_eq!(nodes.len(), 1, "{answer}");
@@ -209,6 +210,14 @@ async fn a_sniffing_client_gets_the_address_that_it_has_used() {
             assert_eq!(nodes[0].get("attributes"), None);
         }
     }
+}
+
+/// It keeps all its hosts only if none is listed.
+#[tokio::test]
+async fn logstash_gets_no_node() {
+    let request = Request::get("/_nodes/http").header("user-agent", "Logstash/8.19.0 (OS=Linux)");
+    let answer = Node::new(Script::default()).send(request.body(Body::empty()).expect("a request")).await;
+    assert_eq!(answer.json()["nodes"], json!({}));
 }
 
 #[tokio::test]

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
+use axum::http::header::USER_AGENT;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::json;
@@ -43,7 +44,7 @@ pub(super) fn routes(api: &mut Routes) {
         op.with(fixed_response);
     });
     api.get("/_nodes/{*what}", Need::Nothing, nodes, |op| {
-        op.id("elasticNodes").summary("Elasticsearch: list one node, at the address that the client has used");
+        op.id("elasticNodes").summary("Elasticsearch: list the nodes so that a sniffing client keeps its address");
         op.with(fixed_response);
     });
     // GET is public, so that clients can probe the server.
@@ -168,22 +169,33 @@ async fn health() -> Response {
     reply::json(StatusCode::OK, &health)
 }
 
-/// Lists the address that the client has used. A sniffing client replaces its addresses with the listed ones, even with
-/// none, and may be unable to reach any other address of this node.
+/// Lists no node, so that a sniffing client keeps all its addresses. Ruby's would be left with none, and gets the one
+/// that it has used.
 async fn nodes(State(app): State<Arc<App>>, request: Request) -> Response {
-    let (host, port) = public_url::host_and_port(&app, &request);
+    let nodes = if is_ruby_client(&request) { json!({ NAME: addressed_node(&app, &request) }) } else { json!({}) };
+    let count = nodes.as_object().map_or(0, |nodes| nodes.len());
+    let total = json!({ "total": count, "successful": count, "failed": 0 });
+    reply::json(StatusCode::OK, &json!({ "_nodes": total, "cluster_name": NAME, "nodes": nodes }))
+}
+
+/// Its older releases name only their HTTP library.
+fn is_ruby_client(request: &Request) -> bool {
+    let agent = request.headers().get(USER_AGENT).map(|agent| String::from_utf8_lossy(agent.as_bytes()));
+    agent.is_some_and(|agent| agent.contains("-ruby/") || agent.starts_with("Faraday"))
+}
+
+fn addressed_node(app: &App, request: &Request) -> serde_json::Value {
+    let (host, port) = public_url::host_and_port(app, request);
     // The Ruby client strips the brackets of an IPv6 address, unless it is given as the name in `name/address:port`.
     let address = if host.starts_with('[') { format!("{host}/{host}:{port}") } else { format!("{host}:{port}") };
     // With `attributes`, that client would take it for another node, and forget its path and its credentials.
-    let node = json!({
+    json!({
         "name": NAME,
         "host": host,
         "version": VERSION,
         "roles": ["data", "ingest", "master"],
         "http": { "publish_address": address },
-    });
-    let total = json!({ "total": 1, "successful": 1, "failed": 0 });
-    reply::json(StatusCode::OK, &json!({ "_nodes": total, "cluster_name": NAME, "nodes": { NAME: node } }))
+    })
 }
 
 /// `GET /_cat/templates/{name}`: Beats up to 7.17 look here for the name of their template before they send.
