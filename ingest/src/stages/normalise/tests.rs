@@ -223,5 +223,9 @@ fn a_flat_windows_event_gets_the_time_of_its_creation_instead_of_that_of_reading
     assert_eq!(time_of(event), created);
     assert_eq!(time_of(&serde_json::json!({"message": event}).to_string()), created);
     assert_eq!(time_of(&event.replace(" +0200", "")), NOW, "its zone is unknown");
+    for error_s in [0, 3_600, -3_600] {
+        let live = NOW.plus_millis((error_s - 2) * 1_000).to_string();
+        assert_eq!(time_of(&event.replace("2026-01-02 05:04:05 +0200", &live)), NOW, "{live}");
+    }
     assert_eq!(time_of(r#"{"TimeCreated":"2026-01-02 05:04:05 +0200"}"#), NOW, "it is not from Windows");
 }

@@ -108,7 +108,7 @@ const ALIASES_MAX: usize = 64;
 
 /// Normalises an event whose header and data are already separate fields.
 pub(super) fn flat(event: &mut Event<'_>) {
-    take_time(event, created(event.fields));
+    take_time(event, created(event.fields, event.time));
     if let Some(computer) = event.text("Computer")
         && !event.fields.contains("host.name")
     {
@@ -129,12 +129,16 @@ pub(super) fn flat(event: &mut Event<'_>) {
 
 /// Returns the time in `TimeCreated`, beside which Fluent Bit sends the time of reading under a more usual name. It
 /// counts only with an offset, since a stage does not know the zone of its source.
-fn created(fields: &RecordBuilder) -> Option<Timestamp> {
+fn created(fields: &RecordBuilder, read_at: Timestamp) -> Option<Timestamp> {
     let value = fields.get("TimeCreated")?;
     let text = value.as_str()?;
     let (_, time_of_day) = text.split_once(':')?;
     let has_offset = time_of_day.contains(['+', '-', 'Z']);
-    if has_offset { time::read(value, false, &SourceZone::utc()) } else { None }
+    let created = time::read(value, false, &SourceZone::utc()).filter(|_| has_offset)?;
+    // Many releases of Fluent Bit get daylight saving wrong in that offset. A live event is dated better by its reading.
+    let minutes_apart = read_at.millis().abs_diff(created.millis()) / 60_000;
+    let is_live = matches!(minutes_apart, 0 | 59 | 60);
+    (!is_live).then_some(created)
 }
 
 /// Copies a short value to `alias`, unless that name is taken.
@@ -178,7 +182,7 @@ pub(super) fn from_line(event: &mut Event<'_>, n: usize) {
         put(&mut found, name, value);
     }
     sent.get("message").into_iter().for_each(|message| put(&mut found, "Message", message));
-    take_time(event, created(&sent));
+    take_time(event, created(&sent, event.time));
     add_all(event, &found);
 }
 
