@@ -99,7 +99,7 @@ impl<'t> Rows<'t> {
         self.entries().take(TITLE_LINES_MAX + 1).take_while(move |(line, _)| !has_indicator(*line))
     }
 
-    /// Returns the fullest line above the indicators that names such a column, or else the comment above the entries.
+    /// Returns the fullest line above the indicators that names such a column. It may be the comment above the entries.
     fn header(self, is: impl Fn(&str) -> bool) -> Option<Header<'t>> {
         let as_header = |(line, number): (&'t str, usize)| {
             let names = || self.cells(line.trim_start_matches(['#', ' '])).take(COLUMNS_MAX);
@@ -112,11 +112,12 @@ impl<'t> Rows<'t> {
             Some(Header { number, line, columns: if is_table { columns } else { Vec::new() } })
         };
         let filled_cells = |header: &Header<'t>| self.cells(header.line).filter(|cell| !cell.is_empty()).count();
-        let fullest = self.titles(&is).filter_map(as_header).min_by_key(|header| Reverse(filled_cells(header)));
-        fullest.or_else(|| {
-            let (_, first_entry) = self.entries().next()?;
-            as_header(self.lines().nth(first_entry.checked_sub(2)?)?)
-        })
+        let (_, first_entry) = self.entries().next()?;
+        let comment = first_entry.checked_sub(2).and_then(|index| self.lines().nth(index));
+        // With `type`, a row of another type passes for a title, and its cell `url` for the name of a column.
+        let mut titles = self.titles(&is);
+        let candidates = titles.next().into_iter().chain(comment).chain(titles);
+        candidates.filter_map(as_header).min_by_key(|header| Reverse(filled_cells(header)))
     }
 
     /// Returns the first column that has indicators in most lines; publishers put dates and numbers before them.
@@ -228,5 +229,11 @@ mod tests {
         assert_eq!(read(text), ["2 192.0.2.7", "3 192.0.2.8"]);
         let text = "id;url;status\n7;http://bad.example/a,b;online\n8;http://bad.example/c;offline\n";
         assert_eq!(read(text), ["2 http://bad.example/a,b", "3 http://bad.example/c"]);
+    }
+
+    #[test]
+    fn a_row_of_another_type_is_no_header() {
+        let rows = ["# seen,ioc_value,ioc_type", "1,192.0.2.7:443,ip:port", "2,http://a.example/,url", "3,wanted,md5"];
+        assert!(indicators(&rows.join("\n"), |text| text == "wanted").any(|(_, text)| text == "wanted"));
     }
 }
