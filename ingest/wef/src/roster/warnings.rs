@@ -7,7 +7,7 @@ use vigil_model::Timestamp;
 
 use super::{Machine, Roster, State};
 use crate::limits::{NAMED_MACHINES_MAX, WARNINGS_MAX};
-use crate::{Clause, Effect, Settings, Subscription};
+use crate::{Effect, Settings, Subscription};
 
 /// A machine that has not been in touch for this long may have been retired. A rule finds silent machines.
 const JUDGED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
@@ -66,10 +66,9 @@ impl Machine {
     /// A bookmark also lacks a channel of which no event has passed the filter yet. That is usual, and is worth a
     /// warning only for Security.
     fn trouble_with<'c>(&self, channel: &'c str, subscription: &Subscription) -> Option<Trouble<'c>> {
-        let selects_all = |clause: &Clause| {
-            clause.effect == Effect::Select && clause.xpath == "*" && clause.channel.eq_ignore_ascii_case(channel)
-        };
-        let is_whole = subscription.clauses.iter().any(selects_all);
+        let mut clauses = subscription.clauses.iter().filter(|clause| clause.channel.eq_ignore_ascii_case(channel));
+        let selects_all = clauses.clone().any(|clause| clause.xpath == "*");
+        let is_whole = selects_all && clauses.all(|clause| clause.effect == Effect::Select);
         if !channel.eq_ignore_ascii_case(SECURITY) {
             return is_whole.then_some(Trouble::Lacks(channel));
         }
