@@ -15,10 +15,9 @@
 //! 3. **Notified state.** For an incident and receiver, this is the `notify.sent` that reflects the newest change, not
 //!    the one with the latest clock time. A node that knows less sends nothing.
 //! 4. **Expiry.** Ended incidents and their actions are dropped when the records expire, and what an ongoing one
-//!    rests on is [renewed](renewal) before that. Attempts and failures are dropped
-//!    after 30 days, and a silence with its ends 366 days after its creation. Beyond the [limits](crate::limits), the
-//!    rule with the most incidents and the member with the most actions lose their oldest. Of the silences, those that
-//!    end first are dropped.
+//!    rests on is [renewed](renewal) before that. Attempts and failures are dropped after 30 days, and a silence with
+//!    its ends 366 days after its creation. Beyond the [limits](crate::limits), the rule with the most incidents and
+//!    the member with the most actions lose their oldest. Of the silences, those that end first are dropped.
 //!
 //! A new action is timed after all actions known to its author, up to 20 minutes ahead of its clock, so a slow clock
 //! cannot undo a decision.
@@ -280,13 +279,11 @@ impl Incidents {
         let mut of_names = names.iter().filter_map(|name| self.by_incident.get(name));
         let mut merged = self.decisions_of_sole_site(names);
         // Every evaluation asks this several times for each incident, and most have one name.
-        if names.len() == 1 && merged.is_empty() {
-            return of_names.next().into_iter().flatten().chain(merged);
-        }
+        let only_list = if names.len() == 1 && merged.is_empty() { of_names.next() } else { None };
         merged.extend(of_names.flatten());
         merged.sort_by_key(|recorded| recorded.key());
         merged.dedup_by_key(|recorded| recorded.key());
-        None.into_iter().flatten().chain(merged)
+        only_list.into_iter().flatten().chain(merged)
     }
 
     /// Returns the users' decisions, except those further in the future than the allowed clock skew: they would

@@ -22,23 +22,24 @@ impl Incidents {
 
     fn in_force_for(&self, case: &Case, now: Timestamp) -> Vec<&Recorded> {
         let names = Vec::from_iter(case.names());
-        let latest = |is_wanted: &dyn Fn(&ActionKind) -> bool| {
-            let wanted = self.about(&names).filter(|recorded| is_wanted(&recorded.action.kind));
-            wanted.max_by_key(|recorded| (recorded.action.at, recorded.action.renewed)).map(AsRef::as_ref)
-        };
         let mut in_force = Vec::new();
         if self.decided(case, now).acknowledged.is_some() {
-            in_force.extend(latest(&|kind| matches!(kind, ActionKind::Incident(_, Decision::Acknowledge(_)))));
+            let is_acknowledgement =
+                |it: &&Recorded| matches!(it.action.kind, ActionKind::Incident(_, Decision::Acknowledge(_)));
+            in_force.extend(latest_of(self.about(&names).map(AsRef::as_ref).filter(is_acknowledgement)));
         }
         for (_, last) in self.open_threads(&names, now) {
-            // The first notification of a thread has the receiver's handle for it.
+            // The first notification has the receiver's handle for the thread, even if it was about another incident.
             for notice in [last.thread, last.notice] {
-                let is_sent = |kind: &ActionKind| matches!(kind, ActionKind::Sent(it) if it.notice == notice && it.via == last.via);
-                in_force.extend(latest(&is_sent));
+                in_force.extend(latest_of(self.records_of(notice, last.thread, &last.via)));
             }
         }
         in_force
     }
+}
+
+fn latest_of<'r>(records: impl Iterator<Item = &'r Recorded>) -> Option<&'r Recorded> {
+    records.max_by_key(|recorded| (recorded.action.at, recorded.action.renewed))
 }
 
 impl Action {

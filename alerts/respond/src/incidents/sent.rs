@@ -76,25 +76,21 @@ impl Incidents {
         !heard().any(|(recorded, sent)| sent.status == Status::Firing && is_later(recorded.action.at))
     }
 
-    /// Returns the handle that `via` assigned to the first notification of a thread about one of these incidents.
-    pub(crate) fn name_at<'n>(
-        &self,
-        mut incidents: impl Iterator<Item = &'n IncidentId>,
-        thread: &NoticeId,
+    /// Returns the handle that `via` assigned to the first notification of a thread.
+    pub(crate) fn handle_of(&self, thread: NoticeId, via: &str) -> Option<&str> {
+        let mut handles = self.records_of(thread, thread, via).map(|recorded| recorded.action.note.as_str());
+        handles.find(|handle| !handle.is_empty())
+    }
+
+    /// Returns the records that one notification of a thread was sent through `via`, with their renewals.
+    pub(super) fn records_of<'i>(
+        &'i self,
+        notice: NoticeId,
+        thread: NoticeId,
         via: &str,
-    ) -> Option<&str> {
-        incidents.find_map(|incident| {
-            self.about(std::slice::from_ref(incident)).find_map(|recorded| match &recorded.action.kind {
-                ActionKind::Sent(notice_record)
-                    if notice_record.notice == *thread
-                        && notice_record.via == via
-                        && !recorded.action.note.is_empty() =>
-                {
-                    Some(recorded.action.note.as_str())
-                }
-                _ => None,
-            })
-        })
+    ) -> impl Iterator<Item = &'i Recorded> {
+        let of_notice = self.sent_in(&thread).filter(move |(_, sent)| sent.notice == notice && sent.via == via);
+        of_notice.map(|(recorded, _)| recorded)
     }
 
     /// Returns when any node first attempted, after a time, to tell a receiver that an incident fires.

@@ -32,8 +32,7 @@ impl Notifier {
         let mut notice = Box::new(render::notice(&notice_record, &notification.incidents, &self.settings));
         notice.reason = notice.reason.map(|of_all| notification.reason.unwrap_or(of_all));
         notice.reopens = self.reopens(&notice_record, now);
-        let names = notification.incidents.iter().flat_map(|incident| incident.names.iter());
-        let first = self.incidents.name_at(names, &notice_record.thread, &notice_record.via).map(str::to_owned);
+        let first = self.incidents.handle_of(notice_record.thread, &notice_record.via).map(str::to_owned);
         effects.push(Effect::Send { receiver: notice_record.via.clone(), first, id: notice_record.notice, notice });
         delivery.flight = Some(Flight { notice_record, since: now, stage: FlightStage::Sending, follow_up: None });
     }

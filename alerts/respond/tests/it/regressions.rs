@@ -523,3 +523,30 @@ fn evidence_for_a_later_case_causes_no_evaluation_and_keeps_the_incident_open() 
     let (incident, _) = machine.notifier.incident(&first.episode.id, tomorrow).expect("it is known");
     assert_eq!((incident.state, incident.case.episode.from, incident.case.episode.to), (State::Open, START, tomorrow));
 }
+
+/// Without the handle, a chat posts the message outside its thread, and a tracker cannot find its ticket.
+#[test]
+fn the_handle_of_a_thread_is_known_although_it_began_with_another_incident() {
+    let mut machine = Machine::new(1, 1);
+    let [first, second] = ["db1", "db2"].map(|host| case("disk", host, START, START));
+    for (repeat, case, handle) in [(0, &first, "ticket-7"), (1, &second, "")] {
+        let Input::Action(sent) = notified_by_another(&machine, case, Status::Firing, START, START) else {
+            panic!("it is an action")
+        };
+        let ActionKind::Sent(sent) = sent.action.kind else { panic!("it is a notification") };
+        let kind = ActionKind::Sent(NoticeRecord { repeat, notice: NoticeId([1 + repeat as u8; 16]), ..sent });
+        machine.feed(Input::Action(recorded(2, repeat.into(), Action::new(START, "", handle, kind))), START);
+    }
+    machine.feed(proposed(second.clone()), START);
+    let resolve = Action::new(after(1), "ana", "", ActionKind::Incident(second.episode.id, Decision::Resolve));
+    let mut effects = Vec::new();
+    step(&mut machine.notifier, Input::Action(recorded(2, 2, resolve)), after(1), &mut effects);
+    while let Some(at) = next_step(&machine.notifier).filter(|at| effects.is_empty() && *at < after(3_600)) {
+        step(&mut machine.notifier, Input::Wake, at, &mut effects);
+    }
+    let handles = effects.iter().filter_map(|effect| match effect {
+        Effect::Send { first, .. } => Some(first.as_deref()),
+        Effect::Append(_) | Effect::Record(_) => None,
+    });
+    assert_eq!(Vec::from_iter(handles), [Some("ticket-7")]);
+}
