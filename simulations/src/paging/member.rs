@@ -15,7 +15,7 @@ use vigil_watch::{
 };
 
 use super::documents;
-use super::history::{Kind, Rule};
+use super::history::{HOUR, Kind, Rule};
 use super::logs::{Content, Logs, Pending, Place, log, node, record_id};
 use super::metric::{MetricAlerts, Samples};
 use crate::mutants::Mutant;
@@ -120,11 +120,10 @@ impl Process {
     /// Returns when it needs its next round, unless a block arrives before.
     pub(super) fn wake_at(&self) -> Option<Timestamp> {
         let idle = self.notifier.last_evaluation().plus_millis(IDLE_WAKE_MS);
+        // Muted intervals start and end at full hours, which may happen to be the time of an idle look.
+        let is_needed = |at: &Timestamp| *at != idle || at.millis() % (HOUR * 1_000) == 0;
         let syncing = (!self.first_sync.is_over()).then(|| self.episodes.next_evaluation());
-        [self.notifier.wake_at().filter(|at| *at != idle), self.notifier.register_at(), syncing]
-            .into_iter()
-            .flatten()
-            .min()
+        [self.notifier.wake_at().filter(is_needed), self.notifier.register_at(), syncing].into_iter().flatten().min()
     }
 
     /// Records what a person does.

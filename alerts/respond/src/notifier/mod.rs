@@ -137,7 +137,7 @@ pub struct Notifier {
 
 /// Minimum milliseconds between two full evaluations.
 const EVALUATION_INTERVAL_MIN: i64 = 250;
-/// Maximum milliseconds until the end of quiet hours or of a muted interval is noticed.
+/// Maximum milliseconds between two evaluations while there are incidents.
 const EVALUATION_INTERVAL_MAX: i64 = 60_000;
 /// Milliseconds between two searches for records that have expired.
 const FORGET_EVERY: i64 = 3_600_000;
@@ -443,11 +443,10 @@ impl Notifier {
             is_wanted || delivery.flight.is_some() || delivery.is_claimed(now)
         });
 
-        let mut wake_at = earliest(self.next_change_by_time(now), self.obstacles.next_change(now));
+        let mut wake_at = (self.incidents.cases().len() > 0).then(|| now.plus_millis(EVALUATION_INTERVAL_MAX));
+        wake_at = earliest(wake_at, self.next_change_of_mutes(&survey.incidents, now));
+        wake_at = earliest(wake_at, self.obstacles.next_change(now));
         wake_at = earliest(wake_at, self.escalate(&survey, now, effects));
-        // Members that noticed it at different times could each take the same moment for their turn.
-        let lapse = survey.next_lapse().map(|at| at.max(now.plus_millis(EVALUATION_INTERVAL_MIN)));
-        wake_at = earliest(wake_at, lapse);
         let mut decided = Vec::new();
         for topic in pacing::most_severe_first(&survey) {
             // Taken out while `decide` borrows `self`.
@@ -462,15 +461,6 @@ impl Notifier {
         effects.extend(self.pacer.bundle(decided, now));
         self.wake_at = wake_at;
         self.prepare_next_survey(&survey, now);
-    }
-
-    /// Returns when the passing of time alone may next change the state of an incident.
-    fn next_change_by_time(&self, now: Timestamp) -> Option<Timestamp> {
-        let by_silences = self.incidents.silences().next_change(now);
-        if self.incidents.cases().len() == 0 {
-            return by_silences;
-        }
-        earliest(by_silences, Some(now.plus_millis(EVALUATION_INTERVAL_MAX)))
     }
 
     /// Remembers which incidents the next evaluation must look at, and which evidence need not trigger one.

@@ -5,11 +5,11 @@ use std::fmt;
 
 use vigil_model::{Severity, Timestamp};
 
-use super::Notifier;
 use super::survey::may_inhibit;
+use super::{EVALUATION_INTERVAL_MIN, Notifier};
 use crate::escalation::Skipped;
 use crate::silence::silencing;
-use crate::{Case, Incident, Inhibition, LabelMatcher, Route};
+use crate::{Case, Incident, Inhibition, LabelMatcher, Route, State};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MuteKind {
@@ -69,7 +69,7 @@ impl Notifier {
         });
         let people = self.settings.people.with_quiet_hours();
         let quiet =
-            people.map(|person| quiet_hours(person.name.clone(), person.is_quiet(Severity::Informational, now)));
+            people.map(|(person, _)| quiet_hours(person.name.clone(), person.is_quiet(Severity::Informational, now)));
         intervals.chain(inhibitions).chain(quiet).collect()
     }
 
@@ -102,6 +102,24 @@ impl Notifier {
         });
         mutes.extend(BTreeSet::from_iter(passed_over).into_iter().map(|person| quiet_hours(person, true)));
         mutes
+    }
+
+    /// Returns the next time at which a mute or an acknowledgement may start or end. All members wake at that moment,
+    /// because two that noticed it at different times could each take the same moment for their turn.
+    pub(super) fn next_change_of_mutes(&self, incidents: &[Incident], now: Timestamp) -> Option<Timestamp> {
+        let silences = self.incidents.silences().next_change(now);
+        if incidents.is_empty() {
+            return silences;
+        }
+        let quiet_hours = self.settings.people.with_quiet_hours().map(|(_, times)| times);
+        let intervals = self.settings.times.values().chain(quiet_hours).filter_map(|times| times.next_change(now));
+        let acknowledgements = incidents.iter().filter_map(|incident| match &incident.state {
+            State::Acknowledged(acknowledged) => acknowledged.until,
+            _ => None,
+        });
+        // Many acknowledgements may expire in a row, and an evaluation visits every incident.
+        let acknowledgements = acknowledgements.map(|until| until.max(now.plus_millis(EVALUATION_INTERVAL_MIN)));
+        intervals.chain(acknowledgements).chain(silences).min()
     }
 
     fn time_interval(&self, route: &Route, now: Timestamp) -> Option<Mute> {

@@ -128,15 +128,6 @@ impl Survey {
         }
     }
 
-    /// Returns when the first acknowledgement expires.
-    pub(super) fn next_lapse(&self) -> Option<Timestamp> {
-        let lapse = |incident: &Incident| match &incident.state {
-            State::Acknowledged(acknowledged) => acknowledged.until,
-            _ => None,
-        };
-        self.incidents.iter().filter_map(lapse).min()
-    }
-
     /// Returns the ongoing incidents for which more evidence would change no decision.
     pub(super) fn steady(&self) -> BTreeSet<IncidentId> {
         let mut is_steady: Vec<bool> = self.incidents.iter().map(is_ongoing).collect();

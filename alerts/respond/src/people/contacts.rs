@@ -57,8 +57,8 @@ impl Default for Contacts {
 }
 
 impl Contacts {
-    pub(super) fn has_quiet_hours(&self) -> bool {
-        self.quiet_hours.is_some()
+    pub(super) fn quiet_times(&self) -> Option<&Times> {
+        self.quiet_hours.as_ref().map(|quiet| &quiet.times)
     }
 
     /// Parses contacts, reporting each error and continuing. No error quotes an address.

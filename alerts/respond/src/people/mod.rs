@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{Severity, Timestamp};
 
+use crate::settings::Times;
 pub use contacts::{Contacts, Method};
 pub use workload::{Paged, Tally, Workload};
 
@@ -51,8 +52,11 @@ pub struct Page {
 }
 
 impl People {
-    pub(crate) fn with_quiet_hours(&self) -> impl Iterator<Item = &Person> {
-        self.by_id.values().filter(|person| matches!(&person.reach, Reach::Contacts(it) if it.has_quiet_hours()))
+    pub(crate) fn with_quiet_hours(&self) -> impl Iterator<Item = (&Person, &Times)> {
+        self.by_id.values().filter_map(|person| match &person.reach {
+            Reach::Contacts(contacts) => Some((person, contacts.quiet_times()?)),
+            Reach::Channels(_) => None,
+        })
     }
 
     /// Adds a person. Of two with the same name, the first keeps it.

@@ -25,9 +25,29 @@ impl Times {
     pub fn contain(&self, now: Timestamp) -> bool {
         self.0.iter().any(|period| period.contains(now))
     }
+
+    /// Returns the next time at which a period may start or end.
+    pub(crate) fn next_change(&self, now: Timestamp) -> Option<Timestamp> {
+        self.0.iter().filter_map(|period| period.next_change(now)).min()
+    }
 }
 
+const MINUTES_PER_DAY: i64 = 24 * 60;
+
 impl Period {
+    fn next_change(&self, now: Timestamp) -> Option<Timestamp> {
+        let instant = jiff::Timestamp::from_nanosecond(i128::from(now.0)).ok()?;
+        let clock = self.zone.to_datetime(instant);
+        let minute = i64::from(clock.hour()) * 60 + i64::from(clock.minute());
+        let minutes_until = |edge: u16| (i64::from(edge) - minute - 1).rem_euclid(MINUTES_PER_DAY) + 1;
+        let minutes = minutes_until(self.from).min(minutes_until(self.to));
+        let start_of_minute = instant.as_second() - i64::from(clock.second());
+        let edge = start_of_minute + minutes * 60;
+        // A change of the clocks may jump over an edge, or bring it nearer.
+        let clock_change = self.zone.following(instant).next().map(|change| change.timestamp().as_second());
+        Some(Timestamp::from_millis(clock_change.map_or(edge, |change| change.min(edge)) * 1_000))
+    }
+
     fn contains(&self, now: Timestamp) -> bool {
         let Ok(instant) = jiff::Timestamp::from_nanosecond(i128::from(now.0)) else { return false };
         let clock = self.zone.to_datetime(instant);
@@ -115,6 +135,24 @@ mod tests {
         assert!(!holds(&nights(), "2026-03-28T20:30:00Z"));
         assert!(!holds(&nights(), "2026-03-29T04:30:00Z"), "06:30 by the new clock");
         assert!(holds(&nights(), "2026-03-29T03:30:00Z"));
+    }
+
+    #[test]
+    fn no_start_or_end_comes_before_the_next_change() {
+        // The clocks skip 02:30 on the first of these weekends, and show it twice on the second.
+        for start in ["2026-03-27T00:00:07Z", "2026-10-23T00:00:07Z"] {
+            for (from, to) in [(1_320, 360), (150, 600), (0, 150), (0, 1_440), (150, 150)] {
+                let period = Period { from, to, ..nights() };
+                let mut now: Timestamp = start.parse().expect("a time");
+                for _ in 0..8 {
+                    let next = period.next_change(now).expect("a change");
+                    assert!(next > now);
+                    let mut between = (now.millis()..next.millis()).rev().step_by(60_000).map(Timestamp::from_millis);
+                    assert!(between.all(|at| period.contains(at) == period.contains(now)), "{from}-{to} after {now}");
+                    now = next;
+                }
+            }
+        }
     }
 
     #[test]
