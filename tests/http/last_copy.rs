@@ -126,7 +126,13 @@ fn the_status_shows_a_lost_store_before_the_next_pass() {
     site.client().ingest(&batch(0, 100, "old", 3 * 86_400));
     site.restart_with_settings(&settings);
     let status = |site: &Site| command(site.node(), &["archive", "status"]);
-    site.wait("it uploads", |site| status(site).status.success() && !objects(&outside).is_empty());
+    // A store that is lost during an upload fails that upload instead, with another message.
+    site.wait("the upload has ended", |site| {
+        let recorded = site.client().get("/v1/archive", &[]).expect("reachable").json()["objects"].as_u64();
+        let has_index = |object: &PathBuf| Path::new(&text(object).replace(".vigil", "-index.vigil")).is_file();
+        let objects = objects(&outside);
+        !objects.is_empty() && recorded == Some(objects.len() as u64) && objects.iter().any(has_index)
+    });
 
     std::fs::rename(&outside, place.path().join("away")).expect("writable");
     clock.advance(Duration::from_secs(61));
