@@ -38,18 +38,17 @@ struct Machine {
 /// What a machine does about one subscription.
 #[derive(Debug)]
 enum State {
-    Offered {
-        since: Timestamp,
-    },
-    Sending {
-        sent: Vec<String>,
-        missing: Vec<String>,
-        /// Since when the machine has been in touch only for other reasons.
-        silent_since: Option<Timestamp>,
-    },
-    Failed {
-        reason: String,
-    },
+    Offered { since: Timestamp },
+    Sending { sent: Vec<String>, missing: Vec<String>, silence: Option<Silence> },
+    Failed { reason: String },
+}
+
+/// The time in which a machine has been in touch only for other reasons than one subscription.
+#[derive(Debug)]
+struct Silence {
+    since: Timestamp,
+    /// The longest time between two of these contacts, in milliseconds. The machine may have been asleep.
+    longest_pause: i64,
 }
 
 /// The channels of a subscription, as one machine serves them.
@@ -91,7 +90,7 @@ impl Roster {
     /// Records a batch or a heartbeat.
     pub fn hear(&mut self, key: &MachineKey, subscription: &Subscription, coverage: &Coverage, now: Timestamp) {
         let Coverage { sent, missing, .. } = coverage;
-        let state = State::Sending { sent: sent.clone(), missing: missing.clone(), silent_since: None };
+        let state = State::Sending { sent: sent.clone(), missing: missing.clone(), silence: None };
         self.contact(key, now).states.insert(subscription.name.clone(), state);
     }
 
@@ -117,10 +116,14 @@ impl Roster {
             self.0.remove(&stalest.clone());
         }
         let machine = self.0.entry(key.clone()).or_insert(Machine { last_contact: now, states: BTreeMap::new() });
-        machine.last_contact = now;
+        let pause = now.millis() - std::mem::replace(&mut machine.last_contact, now).millis();
         for state in machine.states.values_mut() {
-            if let State::Sending { silent_since, .. } = state {
-                silent_since.get_or_insert(now);
+            match state {
+                State::Sending { silence: Some(silence), .. } => {
+                    silence.longest_pause = silence.longest_pause.max(pause)
+                }
+                State::Sending { silence, .. } => *silence = Some(Silence { since: now, longest_pause: 0 }),
+                State::Offered { .. } | State::Failed { .. } => {}
             }
         }
         machine

@@ -89,6 +89,9 @@ fn a_subscription_must_begin_and_go_on_while_its_machine_does() {
     scene.pass(60);
     assert!(scene.warnings().is_empty(), "the machine is switched off");
     scene.hear("a", 1, &["B"]);
+    assert!(scene.warnings().is_empty(), "it has only just woken up");
+    scene.pass(11);
+    scene.hear("a", 1, &["B"]);
     assert_eq!(scene.warnings(), ["`0`: it has fallen silent on a, which the node still hears from"]);
     scene.settings.subscriptions.remove(0);
     assert!(scene.warnings().is_empty());

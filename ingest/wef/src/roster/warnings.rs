@@ -54,7 +54,9 @@ impl Machine {
             None | Some(State::Offered { .. }) => Vec::new(),
             Some(State::Failed { reason }) => vec![Trouble::Failed(reason)],
             // By its own contacts, so that a machine that is switched off does not count.
-            Some(State::Sending { silent_since: Some(since), .. }) if since.plus(patience) <= self.last_contact => {
+            Some(State::Sending { silence: Some(silence), .. })
+                if silence.since.plus(patience).plus_millis(silence.longest_pause) <= self.last_contact =>
+            {
                 vec![Trouble::FallenSilent]
             }
             Some(State::Sending { missing, .. }) => {
