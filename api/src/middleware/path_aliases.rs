@@ -1,6 +1,7 @@
 //! Rewrites the paths that clients know from other log stores to Vigil's routes.
 
 use axum::extract::Request;
+use axum::http::Method;
 
 use crate::middleware::slashes::with_path;
 
@@ -26,7 +27,8 @@ pub(crate) fn resolve(mut request: Request) -> Request {
     let path = request.uri().path();
     let escaped = with_escaped_name(path);
     let target = target(path).or(escaped.as_deref());
-    let of_index = with_escaped_index(target.unwrap_or(path));
+    let is_write = matches!(*request.method(), Method::POST | Method::PUT);
+    let of_index = if is_write { with_escaped_index(target.unwrap_or(path)) } else { None };
     if let Some(uri) = of_index.as_deref().or(target).and_then(|path| with_path(request.uri(), path)) {
         *request.uri_mut() = uri;
     }
