@@ -95,7 +95,7 @@ pub(super) fn judge(
         }
         // Non-object lines are rejected to the sender. If there is none to report to, they are parsed as well.
         Format::Ndjson if decoder_config.lenient && !lines.iter().all(|line| line.trim_start().starts_with('{')) => {
-            mixed(lines, now, lines.len() / 2)
+            mixed(lines, now, 1)
         }
         Format::Ndjson => by_heuristics(&JSON),
         _ => own(lines, decoder_config, now)

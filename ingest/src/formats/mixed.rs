@@ -6,9 +6,13 @@ use super::LineParser;
 use super::access::Access;
 use super::error_log::ErrorLog;
 use super::log::{Layout, Log};
-use super::logfmt::{Logfmt, is_certain};
+use super::logfmt::{self, Logfmt, is_certain};
 use crate::draft::{Draft, Mismatch};
 use crate::event::MESSAGE;
+use crate::json;
+
+/// The field for the lines below a JSON object or a line of pairs.
+pub(crate) const STACK_TRACE: &str = "error.stack_trace";
 
 /// Parser for mixed lines.
 pub(crate) struct Mixed {
@@ -27,6 +31,13 @@ impl Default for Mixed {
 impl Mixed {
     /// Parses a line in a clearly recognizable format. Otherwise returns `false` and leaves the draft empty.
     pub(crate) fn certain(&mut self, line: &str, draft: &mut Draft<'_>) -> bool {
+        // Pairs and objects have no room for the lines that were joined to them.
+        if let Some((first, below)) = line.split_once('\n')
+            && (is_object(first.trim()) && json::is_valid(first) || logfmt::is_event(first))
+        {
+            let read = self.certain(first, draft) && !draft.has(STACK_TRACE) && draft.text(STACK_TRACE, below).is_ok();
+            return read || !cleared(draft);
+        }
         let text = line.trim();
         let read = if is_object(text) {
             draft.object(text).is_ok()

@@ -208,7 +208,7 @@ fn learn(lead: Lead, lines: &[String], now: Timestamp, enough: fn(&Counted) -> b
     if heads.is_empty() || !enough(&counted) {
         return None;
     }
-    let level_after = if heads.iter().all(is_levelled) {
+    let level_after = if heads.iter().all(|line| is_levelled(line) || is_event(line)) {
         None
     } else {
         let after = heads.iter().filter_map(|line| Some(Scan::begin(lead, line, &clock)?.into_rest()));
