@@ -9,6 +9,7 @@ use crate::event::{EventWriter, Explain};
 use crate::formats::adaptive::Adaptive;
 use crate::formats::table::whole_rows;
 use crate::formats::{self, Framing, Sink};
+use crate::pushed::Sender;
 use crate::recode::{Recoder, Utf16};
 use crate::split::without_leading_nuls;
 use crate::{Batch, DecoderConfig, Format, Multiline, Pipeline, Refusal};
@@ -62,6 +63,18 @@ impl Decoder {
             encoding,
             keeps_detecting: false,
         }
+    }
+
+    /// Creates a decoder for the JSON lines of VictoriaLogs' clients. If the source detects the format of pushed lines,
+    /// an event gains the fields of its message.
+    pub fn of_json_lines(source: &DecoderConfig) -> Decoder {
+        let format = if source.format == Format::Detect { Format::Ndjson } else { source.format };
+        // Unparsable lines are stored as text, because after an error agents drop or resend the whole request.
+        let mut decoder = Decoder::new(DecoderConfig { format, lenient: true, ..source.clone() });
+        if source.format == Format::Detect && source.detects_pushed_lines {
+            decoder.writer.read_pushed_lines(&DecoderConfig { multiline: None, ..source.clone() }, Sender::OfStream);
+        }
+        decoder
     }
 
     /// Lets a detected line format change later, for an input that is still being written. The result then depends on
@@ -156,6 +169,7 @@ impl Decoder {
         self.writer.count_bytes(bytes.len());
         let bytes = &*self.recoder.feed(bytes);
         self.take_text(bytes, now, out);
+        self.writer.finish_request(now, out);
     }
 
     fn take_text(&mut self, bytes: &[u8], now: Timestamp, out: &mut Batch) {
@@ -217,6 +231,7 @@ impl Decoder {
         if let Body::Framed(framing) = &mut self.body {
             framing.finish(&mut Sink { writer: &mut self.writer, batch: out, now });
         }
+        self.writer.finish_request(now, out);
     }
 
     fn detected_framing(&self) -> Box<dyn Framing> {

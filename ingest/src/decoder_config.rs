@@ -188,6 +188,8 @@ impl Format {
 pub struct DecoderConfig {
     /// How the input is split into events, and how each is parsed.
     pub format: Format,
+    /// Whether [`Format::Detect`] also applies to the lines that agents send inside their documents.
+    pub detects_pushed_lines: bool,
     /// The `source` field of every event that has none.
     pub source: Option<String>,
     /// Whether `source` names a source in the settings. It then also replaces an event's own value, which becomes
@@ -248,6 +250,7 @@ impl Default for DecoderConfig {
     fn default() -> DecoderConfig {
         DecoderConfig {
             format: Format::Detect,
+            detects_pushed_lines: false,
             source: None,
             source_is_configured: false,
             time_field: None,

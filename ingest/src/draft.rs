@@ -2,9 +2,8 @@
 
 use vigil_model::{Reader, Timestamp, Value};
 
-use crate::event::{MESSAGE, PARSE_ERROR};
+use crate::event::MESSAGE;
 use crate::fields::Fields;
-use crate::formats::LineParser;
 use crate::front::front;
 use crate::limits::LINE_BYTES_MAX;
 use crate::time::SourceZone;
@@ -52,8 +51,6 @@ pub(crate) struct Draft<'a> {
     pub(crate) now: Timestamp,
     /// The zone for times without one.
     pub(crate) zone: &'a SourceZone,
-    /// Parses an embedded message, if the source has a line format.
-    pub(crate) parser: Option<Box<dyn LineParser>>,
     /// Whether the line is a directive rather than an event.
     pub(crate) skipped: bool,
 }
@@ -61,7 +58,7 @@ pub(crate) struct Draft<'a> {
 impl<'a> Draft<'a> {
     /// Creates an empty draft for a parser of whole lines.
     pub(crate) fn new(fields: &'a mut Fields, now: Timestamp, zone: &'a SourceZone) -> Draft<'a> {
-        Draft { fields, time: None, now, zone, parser: None, skipped: false }
+        Draft { fields, time: None, now, zone, skipped: false }
     }
 }
 
@@ -113,22 +110,18 @@ impl Draft<'_> {
         outer.builder.iter().try_for_each(|(name, value)| self.outer(name, value))
     }
 
-    /// Adds the message line, parsing it with the source's format if there is one.
+    /// Adds a line as the message, or as much of it as fits.
     pub(crate) fn message(&mut self, line: &str) -> Result<(), Refusal> {
         let whole = line.len();
         let line = front(line, LINE_BYTES_MAX);
         self.fields.left_out += (whole - line.len()) as u64;
-        let Some(mut parser) = self.parser.take() else { return self.text(MESSAGE, line) };
-        let parsed = parser.parse(line, self);
-        self.parser = Some(parser);
-        match parsed {
-            Ok(()) => Ok(()),
-            Err(Mismatch::Refused(refusal)) => Err(refusal),
-            Err(Mismatch::Form(why)) => {
-                self.text(PARSE_ERROR, &why)?;
-                self.text(MESSAGE, line)
-            }
-        }
+        self.text(MESSAGE, line)
+    }
+
+    /// Sets the time that counts if the event's line has none, such as when the sender has read it.
+    pub(crate) fn assume_time(&mut self, time: Option<Timestamp>) {
+        self.time = time;
+        self.fields.assumed.time = time.is_some();
     }
 
     /// Renames a field, if present.

@@ -1,6 +1,7 @@
 //! Turns one line or JSON object into a record, finding its time, message and source.
 
 mod labels;
+mod merge;
 mod options;
 mod roles;
 mod text;
@@ -20,10 +21,11 @@ use self::roles::Roles;
 use self::time_search::TimeSearch;
 use crate::assumptions::Guesses;
 use crate::draft::{Draft, Mismatch};
-use crate::fields::Fields;
+use crate::fields::{Assumed, Fields};
 use crate::formats::mixed::Mixed;
 use crate::formats::{self, LineParser};
 use crate::front::front;
+use crate::pushed::{Part, Pushed};
 use crate::stage::{Event, StageOutcome};
 use crate::stages::scrub::Harmless;
 use crate::text::text_of;
@@ -95,6 +97,12 @@ pub(crate) struct EventWriter {
     pub(crate) mismatched: bool,
     /// The time of the last event that had one, and when that was written.
     previous: Option<(Timestamp, Timestamp)>,
+    /// Set if the messages of events are lines that have yet to be read.
+    pushed: Option<Box<Pushed>>,
+    /// What became of the events that had to wait.
+    outcomes: Vec<Result<WriteOutcome, Refusal>>,
+    /// Set if its events are parts of others, and are not stored.
+    collected: Option<Vec<Part>>,
 }
 
 /// A callback that sees an event after parsing and after each stage.
@@ -154,6 +162,9 @@ impl EventWriter {
             guesses: Guesses::default(),
             mismatched: false,
             previous: None,
+            pushed: None,
+            outcomes: Vec::new(),
+            collected: None,
         }
     }
 
@@ -290,7 +301,7 @@ impl EventWriter {
                     self.fields.builder.push(PARSE_ERROR, Value::Str(problem));
                 }
                 self.keep_original(&exact);
-                let time = self.apply_request_options(time, false, now)?;
+                let time = self.apply_request_options(time, now)?;
                 self.complete(time, now, out)
             }
             Err(Mismatch::Refused(refusal)) => self.kept_or_refused(refusal, line, now, out),
@@ -336,16 +347,13 @@ impl EventWriter {
         fill: impl FnOnce(&mut Draft<'_>) -> Result<(), Refusal>,
     ) -> Result<Result<WriteOutcome, Refusal>, Refusal> {
         self.fields.clear();
-        let zone = &self.zone;
-        let parser = self.parser.take();
-        let mut draft = Draft { parser, ..Draft::new(&mut self.fields, self.decoder_config.reference_time(now), zone) };
-        let filled = fill(&mut draft).map(|()| (draft.time, draft.skipped));
-        self.parser = draft.parser.take();
-        let (time, skipped) = filled?;
+        let mut draft = Draft::new(&mut self.fields, self.decoder_config.reference_time(now), &self.zone);
+        fill(&mut draft)?;
+        let Draft { time, skipped, .. } = draft;
         if skipped {
             return Ok(Ok(WriteOutcome::Dropped));
         }
-        Ok(self.apply_request_options(time, false, now).and_then(|time| self.complete(time, now, out)))
+        Ok(self.apply_request_options(time, now).and_then(|time| self.complete(time, now, out)))
     }
 
     /// Counts a reject and returns its reason.
@@ -376,7 +384,7 @@ impl EventWriter {
             let found = roles.find(&mut Draft::new(&mut self.fields, now, &self.zone));
             found.map_err(|refusal| self.refused(refusal, b"", now))?;
         }
-        self.finish(time, now, out)
+        self.finish_or_wait(time, now, out)
     }
 
     fn read(&mut self, text: &str) -> Result<(), Refusal> {
@@ -423,6 +431,11 @@ impl EventWriter {
         now: Timestamp,
         out: &mut Batch,
     ) -> Result<WriteOutcome, Refusal> {
+        if self.collected.is_some() {
+            let part = self.take_part((!time_assumed).then_some(time), Assumed::default());
+            self.collected.get_or_insert_default().push(part);
+            return Ok(WriteOutcome::Kept);
+        }
         self.label();
         self.fields.put_held();
         self.fields.builder.settle();

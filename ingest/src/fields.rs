@@ -12,6 +12,13 @@ use crate::watch::Watch;
 /// Names of the columns that Vigil adds to every row.
 pub(crate) const OWN_NAMES: [&str; 5] = ["_time", "_id", "_log", "_class", "_time_assumed"];
 
+/// What a sender has only assumed about an event. Its line may know better.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Assumed {
+    pub(crate) time: bool,
+    pub(crate) level: bool,
+}
+
 /// Collects the fields of one event. Reused between events.
 #[derive(Default)]
 pub(crate) struct Fields {
@@ -25,6 +32,7 @@ pub(crate) struct Fields {
     pub(crate) huge_number: bool,
     /// Bytes discarded because the event was too long.
     pub(crate) left_out: u64,
+    pub(crate) assumed: Assumed,
     /// Outlives the event, because the next one usually has the same labels.
     pub(crate) stream_names: StreamNames,
     /// Each repeated key, with the name that an earlier value of it has got. `None` if only the last value is wanted.
@@ -42,6 +50,7 @@ impl Fields {
         self.refusal = None;
         self.huge_number = false;
         self.left_out = 0;
+        self.assumed = Assumed::default();
         self.duplicates.iter_mut().for_each(Vec::clear);
     }
 

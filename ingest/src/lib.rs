@@ -48,6 +48,7 @@ mod option_error;
 mod partial_input;
 mod pattern;
 mod pipeline;
+mod pushed;
 mod recode;
 mod refusal;
 mod regex_error;

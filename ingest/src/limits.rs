@@ -24,6 +24,14 @@ pub const JOINED_BYTES_MAX: usize = 192 * 1024;
 pub const MULTILINE_LINES_USUAL: usize = 500;
 /// Highest configurable limit of lines in one event.
 pub const MULTILINE_LINES_MAX: usize = 10_000;
+/// Bytes of a request's items whose lines are read together. Beyond the first figure, that ends before the next line that
+/// is no part of a stack trace.
+pub const PUSHED_BYTES_USUAL: usize = 2 * 1024 * 1024;
+pub const PUSHED_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// Senders on one connection whose formats are remembered from one message to the next, and the bytes of fields that
+/// each may have.
+pub const PUSHED_STREAMS_KEPT_MAX: usize = 32;
+pub const PUSHED_STREAM_BYTES_KEPT_MAX: usize = 8 * 1024;
 /// Streams per container whose partial lines are buffered; there are normally two, `stdout` and `stderr`.
 pub const CONTAINER_STREAMS_MAX: usize = 4;
 /// Bytes kept of one journal field; a longer one, such as a core dump, is truncated.

@@ -44,7 +44,7 @@ impl Asked {
         *self == Asked::default()
     }
 
-    /// Applies all options. If the draft has a parser, it parses the message.
+    /// Applies all options.
     pub(crate) fn apply(&self, draft: &mut Draft<'_>) -> Result<(), Refusal> {
         if !self.ignore.is_empty() {
             draft.fields.retain(|name| !names(&self.ignore, name));
@@ -63,7 +63,7 @@ impl Asked {
     }
 
     /// Extra fields are labels, too, as in VictoriaLogs.
-    fn name_stream(&self, draft: &mut Draft<'_>) -> Result<(), Refusal> {
+    pub(crate) fn name_stream(&self, draft: &mut Draft<'_>) -> Result<(), Refusal> {
         if self.stream.is_empty() {
             return Ok(());
         }
@@ -106,7 +106,7 @@ impl Asked {
         };
         let found = self.messages.iter().find_map(|name| Some((name, text(&name)?)));
         let Some((name, line)) = found else { return Ok(()) };
-        if name == MESSAGE && draft.parser.is_none() {
+        if name == MESSAGE {
             return Ok(());
         }
         let line = line.to_owned();

@@ -203,6 +203,13 @@ impl Source {
         self.decoder_config.counts.as_ref().expect("a source counts")
     }
 
+    /// Whether it stores lines as they are only because its installation is older than their detection.
+    pub fn has_unparsed_lines(&self) -> bool {
+        use InputKind::{Datadog, Elastic, Forward, Hec, Otlp};
+        let is_of_agents = matches!(self.spec.input_kind, Datadog | Elastic | Forward | Hec | Otlp);
+        is_of_agents && self.decoder_config.format == Format::Detect && !self.decoder_config.detects_pushed_lines
+    }
+
     /// Writes a stage's summary as an event of this source.
     fn summary(&self, summary: &Summary, fields: &mut RecordBuilder) {
         let DecoderConfig { source, labels, .. } = &self.decoder_config;
@@ -355,6 +362,17 @@ impl Sources {
                 spec: source.spec.clone(),
                 decoder_config: DecoderConfig { counts, ..source.decoder_config.clone() },
             }
+        })
+    }
+
+    /// Lets the sources of agents detect the format of lines, which is the default of a new installation. Loki's and
+    /// VictoriaLogs' clients expect only the fields that they have sent.
+    #[must_use]
+    pub fn detecting_pushed_lines(self) -> Sources {
+        self.map(|source| {
+            let detects_pushed_lines = source.decoder_config.detects_pushed_lines || source.has_unparsed_lines();
+            let decoder_config = DecoderConfig { detects_pushed_lines, ..source.decoder_config.clone() };
+            Source { spec: source.spec.clone(), decoder_config }
         })
     }
 

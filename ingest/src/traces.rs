@@ -87,6 +87,15 @@ impl Traces {
         next.is_some()
     }
 
+    /// Like [`Traces::goes_on`], but any other line begins an event.
+    pub(crate) fn follow(&mut self, line: &str) -> bool {
+        let goes_on = self.goes_on(line);
+        if !goes_on {
+            self.begin(line);
+        }
+        goes_on
+    }
+
     fn indented(&self) -> TraceState {
         match self.place {
             TraceState::Message | TraceState::Thrown => TraceState::Below,

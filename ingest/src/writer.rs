@@ -11,6 +11,7 @@ use vigil_model::Timestamp;
 
 use crate::draft::Draft;
 use crate::event::EventWriter;
+use crate::pushed::Sender;
 use crate::{Batch, DecoderConfig, Refusal};
 
 /// The outcome of writing an event.
@@ -20,17 +21,22 @@ pub enum WriteOutcome {
     Kept,
     /// One of the source's stages dropped the event, or the item only describes how to parse other events.
     Dropped,
+    /// The item waits for the rest of its request. [`Writer::finish`] returns its outcome.
+    Waiting,
+    /// The item's line has become a part of the event of the item with this number.
+    Joined(u64),
 }
 
 /// Writes events according to one decoder config.
 pub struct Writer {
     inner: EventWriter,
+    reads_lines: Option<bool>,
 }
 
 impl Writer {
     /// Creates a writer for one request body or connection.
     pub fn new(decoder_config: DecoderConfig) -> Writer {
-        Writer { inner: EventWriter::new(decoder_config) }
+        Writer { inner: EventWriter::new(decoder_config), reads_lines: None }
     }
 
     /// Adds received bytes, after decompression, to the source's counter.
@@ -56,6 +62,22 @@ impl Writer {
             draft.time = Some(now);
             fields.iter().try_for_each(|(name, value)| draft.put(name, *value))
         });
+    }
+
+    /// Announces the item `number` (1-based) of an agent, whose message is a line of a log. Returns whether the source
+    /// [reads such lines](crate::pushed), in which case the request must end with [`Writer::finish`].
+    pub(crate) fn begin_pushed(&mut self, number: u64, sender: Sender) -> bool {
+        self.inner.number = number;
+        *self.reads_lines.get_or_insert_with(|| {
+            let source = self.inner.decoder_config().clone();
+            self.inner.read_pushed_lines(&source, sender)
+        })
+    }
+
+    /// Ends a request. Writes the items that were [waiting](WriteOutcome::Waiting), and returns their outcomes in order.
+    /// The batch lists the rejects among them already.
+    pub fn finish(&mut self, now: Timestamp, out: &mut Batch) -> Vec<Result<WriteOutcome, Refusal>> {
+        self.inner.finish_request(now, out)
     }
 
     /// Looks for the time, message and level of objects under unusual names, too.
@@ -91,8 +113,7 @@ impl Writer {
         out.reject(number, &self.inner.refused(refusal, item, now));
     }
 
-    /// Writes an event whose fields `fill` adds. Text that is itself a log line (Loki's line, Fluent's `log`) goes to
-    /// [`Draft::message`], so that it is parsed in the source's format.
+    /// Writes an event whose fields `fill` adds.
     pub(crate) fn event(
         &mut self,
         now: Timestamp,

@@ -31,6 +31,7 @@ mod openapi;
 mod oversized;
 mod permissions;
 mod plugins;
+mod pushed_lines;
 mod query_limits;
 mod rate_limits;
 mod reload;

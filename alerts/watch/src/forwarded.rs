@@ -1,7 +1,7 @@
 //! Matches events against rules, including raw lines that agents forward unparsed in `message`.
 //!
-//! Such a line is stored unchanged. For rules that name a log source it is also parsed like a line of a file, into a
-//! record that is never stored.
+//! Such a line was stored unchanged, because its source does not read lines. For rules that name a log source it is
+//! also parsed like a line of a file, into a record that is never stored.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};

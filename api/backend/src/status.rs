@@ -245,6 +245,9 @@ pub struct SourceStatus {
     pub last_error_at: String,
     /// Start of the input that could not be parsed, scrubbed.
     pub last_error_sample: String,
+    /// Whether it stores the lines of agents unparsed, which a new installation does not; absent if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unparsed_lines: bool,
 }
 
 impl SourceStatus {
@@ -272,6 +275,7 @@ impl SourceStatus {
             last_error_at: problem.as_ref().map(|problem| problem.at.to_string()).unwrap_or_default(),
             last_error_sample: problem.as_ref().map(|problem| scrub_secrets(&problem.sample)).unwrap_or_default(),
             last_error: problem.map(|problem| scrub_secrets(&problem.reason)).unwrap_or_default(),
+            unparsed_lines: source.has_unparsed_lines(),
         }
     }
 

@@ -7,7 +7,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use serde_json::json;
-use vigil_ingest::{Asked, Batch, Decoder, DecoderConfig, Format, InputKind, Transforms};
+use vigil_ingest::{Asked, Batch, Decoder, InputKind, Transforms};
 use vigil_model::Class;
 
 use super::intake::{Intake, rejected};
@@ -83,7 +83,7 @@ async fn stream(intake: &Intake, headers: &HeaderMap, body: Body) -> Result<(Bat
     let app = &intake.app;
     let reader = BodyReader::open(headers, body, REQUEST_BYTES_MAX, app.options.time_limit).await?;
     let mut reader = reader.sniffing();
-    let mut decoder = Decoder::new(decoder_config(intake));
+    let mut decoder = Decoder::of_json_lines(&intake.decoder_config);
     let mut batch = Batch::new(Class::Logs);
     let mut submitter = deliverer(app, Transforms::of(&intake.decoder_config, batch.class()));
     let end = loop {
@@ -113,15 +113,6 @@ async fn stream(intake: &Intake, headers: &HeaderMap, body: Body) -> Result<(Bat
     }
     let refused = delivered(submitter).await.failure;
     Ok((batch, end.and(refused.map_or(Ok(()), Err))))
-}
-
-fn decoder_config(intake: &Intake) -> DecoderConfig {
-    let format = match intake.decoder_config.format {
-        Format::Detect => Format::Ndjson,
-        format => format,
-    };
-    // Unparsable lines are stored as text, because after an error agents drop or resend the whole request.
-    DecoderConfig { format, lenient: true, ..intake.decoder_config.clone() }
 }
 
 async fn ready() -> Response {

@@ -23,36 +23,28 @@ impl EventWriter {
             then(&mut draft).map(|()| draft.time)
         });
         let time = added.map_err(|refusal| self.refused(refusal, bytes, now))?;
-        let time = self.apply_request_options(time, true, now)?;
+        let time = self.apply_request_options(time, now)?;
         self.complete(time, now, out)
     }
 
     /// Writes a JSON object that has been parsed.
     pub(super) fn complete_object(&mut self, now: Timestamp, out: &mut Batch) -> Result<WriteOutcome, Refusal> {
-        let time = self.apply_request_options(None, true, now)?;
+        let time = self.apply_request_options(None, now)?;
         self.complete(time, now, out)
     }
 
-    /// Applies the request's options and returns the time. `parses` means that the message is a line that has not been
-    /// parsed yet.
+    /// Applies the request's options and returns the time.
     pub(super) fn apply_request_options(
         &mut self,
         time: Option<Timestamp>,
-        parses: bool,
         now: Timestamp,
     ) -> Result<Option<Timestamp>, Refusal> {
         let Some(request_options) = &self.decoder_config.request_options else {
             return Ok(time);
         };
-        let parser = if parses { self.parser.take() } else { None };
-        let draft = Draft::new(&mut self.fields, self.decoder_config.reference_time(now), &self.zone);
-        let mut draft = Draft { time, parser, ..draft };
-        let done = request_options.apply(&mut draft);
-        let time = draft.time;
-        let parser = draft.parser.take();
-        if parses {
-            self.parser = parser;
-        }
-        done.map(|()| time).map_err(|refusal| self.refused(refusal, b"", now))
+        let mut draft =
+            Draft { time, ..Draft::new(&mut self.fields, self.decoder_config.reference_time(now), &self.zone) };
+        let applied = request_options.apply(&mut draft).map(|()| draft.time);
+        applied.map_err(|refusal| self.refused(refusal, b"", now))
     }
 }

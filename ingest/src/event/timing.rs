@@ -80,7 +80,10 @@ impl EventWriter {
             self.fields.watch.release(slot);
             return Some(time);
         }
-        self.explain_missing_time();
+        // A pushed line may yet have the field.
+        if self.pushed.is_none() {
+            self.explain_missing_time();
+        }
         None
     }
 
@@ -101,7 +104,7 @@ impl EventWriter {
         Some(time)
     }
 
-    fn explain_missing_time(&mut self) {
+    pub(super) fn explain_missing_time(&mut self) {
         let Some(name) = &self.decoder_config.time_field else { return };
         if self.fields.builder.contains(PARSE_ERROR) {
             return;

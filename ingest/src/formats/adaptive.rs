@@ -15,10 +15,12 @@ use crate::text::plain;
 use crate::{DecoderConfig, Format, Layout, Multiline, Rule};
 
 /// So many lines establish a format. Fewer may be part of a multiline message.
-const CONVINCING_LINES: usize = 3;
+pub(crate) const CONVINCING_LINES: usize = 3;
 /// Detections and trial parses per second. They bound the cost of an input that never has one format.
 const DETECTIONS_MAX: u32 = 8;
 const TRIALS_MAX: u32 = 64;
+/// An input that changes so often between JSON and a generic log has both, and would use up its detections.
+const TURNS_MAX: u8 = 3;
 const SECOND: u64 = 1_000_000_000;
 
 /// Splits lines, and reads each in the format that was detected last.
@@ -27,8 +29,11 @@ pub(crate) struct Adaptive {
     reader: Reader,
 }
 
-struct Reader {
+/// Joins and parses whole lines.
+pub(crate) struct Reader {
     format: Format,
+    /// Whether the format may change.
+    detects: bool,
     joiner: Option<Joiner>,
     /// How many lines were seen to have the format.
     confirmations: usize,
@@ -42,6 +47,8 @@ struct Reader {
     sample: Vec<String>,
     /// The layout of the input when it last was a generic log. A few lines might not show its date order again.
     earlier_layout: Option<Layout>,
+    /// How often it has changed between JSON and a generic log.
+    turns: u8,
     budget: Budget,
 }
 
@@ -82,18 +89,7 @@ impl Adaptive {
 
     /// Starts with the format that was detected from the first lines.
     pub(crate) fn new(decoder_config: &DecoderConfig) -> Adaptive {
-        let reader = Reader {
-            format: decoder_config.format,
-            joiner: joiner(decoder_config),
-            confirmations: 0,
-            in_doubt: false,
-            opening: None,
-            aside: Vec::new(),
-            sample: Vec::new(),
-            earlier_layout: None,
-            budget: Budget::default(),
-        };
-        Adaptive { lines: Lines::default(), reader }
+        Adaptive { lines: Lines::default(), reader: Reader::new(decoder_config) }
     }
 }
 
@@ -110,8 +106,7 @@ impl Framing for Adaptive {
 
     fn finish(&mut self, sink: &mut Sink<'_>) {
         self.lines.finish(|number, line| self.reader.take(number, line, sink));
-        self.reader.review(sink);
-        self.reader.flush(sink);
+        self.reader.end_event(sink);
     }
 
     fn idle(&mut self, sink: &mut Sink<'_>) {
@@ -124,20 +119,47 @@ impl Framing for Adaptive {
 }
 
 impl Reader {
-    fn renew_budget(&mut self, now: Timestamp) {
-        if self.budget.since.is_none_or(|since| now.0.abs_diff(since.0) >= SECOND) {
+    /// Starts with the format that was detected from the first lines.
+    pub(crate) fn new(decoder_config: &DecoderConfig) -> Reader {
+        Reader { detects: true, joiner: joiner(decoder_config), ..Reader::fixed(decoder_config) }
+    }
+
+    /// Creates a reader that keeps to one format.
+    pub(crate) fn fixed(decoder_config: &DecoderConfig) -> Reader {
+        Reader {
+            format: decoder_config.format,
+            detects: false,
+            joiner: Multiline::of(decoder_config).map(Joiner::new),
+            confirmations: 0,
+            in_doubt: false,
+            opening: None,
+            aside: Vec::new(),
+            sample: Vec::new(),
+            earlier_layout: None,
+            turns: 0,
+            budget: Budget::default(),
+        }
+    }
+
+    /// Writes all lines so far, so that the next one begins an event.
+    pub(crate) fn end_event(&mut self, sink: &mut Sink<'_>) {
+        self.review(sink);
+        self.flush(sink);
+    }
+
+    pub(crate) fn renew_budget(&mut self, now: Timestamp) {
+        if self.detects && self.budget.since.is_none_or(|since| now.0.abs_diff(since.0) >= SECOND) {
             self.budget = Budget { since: Some(now), detections: DETECTIONS_MAX, trials: TRIALS_MAX };
             // A permissive parser does not fail on lines of another format.
             self.in_doubt = true;
         }
     }
 
-    fn take(&mut self, number: u64, line: Line<'_>, sink: &mut Sink<'_>) {
+    pub(crate) fn take(&mut self, number: u64, line: Line<'_>, sink: &mut Sink<'_>) {
         let line = match line {
             Ok(line) => line,
             Err(overlong) => {
-                self.review(sink);
-                self.flush(sink);
+                self.end_event(sink);
                 return sink.overlong(number, &overlong);
             }
         };
@@ -161,6 +183,10 @@ impl Reader {
             }
         }
         if self.fits(line, sink) {
+            if self.format == Format::Ndjson && self.aside.iter().any(|(_, line)| Layout::stamps(&plain(line))) {
+                // Events of a generic log lie between the objects.
+                self.switch(DecoderConfig { format: Format::Mixed, ..sink.writer.decoder_config().clone() }, 0, sink);
+            }
             self.confirm(line);
             self.write_aside(sink);
             return self.write(number, line, sink);
@@ -267,6 +293,12 @@ impl Reader {
 
     fn switch(&mut self, mut next: DecoderConfig, confirmations: usize, sink: &mut Sink<'_>) {
         self.flush(sink);
+        if matches!((self.format, next.format), (Format::Log, Format::Ndjson) | (Format::Ndjson, Format::Log)) {
+            self.turns += 1;
+            if self.turns == TURNS_MAX {
+                next.format = Format::Mixed;
+            }
+        }
         if self.format == Format::Log && self.confirmations >= CONVINCING_LINES {
             self.earlier_layout = Some(sink.writer.decoder_config().layout);
         }
@@ -308,6 +340,6 @@ impl Reader {
 }
 
 /// Whether a line has the marks of a time, a pair, an object, a priority or a level.
-fn may_have_structure(line: &[u8]) -> bool {
+pub(crate) fn may_have_structure(line: &[u8]) -> bool {
     matches!(line, [b'<' | b'[' | b'0'..=b'9', ..]) || memchr::memchr2(b':', b'=', line).is_some()
 }

@@ -15,6 +15,7 @@ use vigil_model::Cause;
 use vigil_model::{Hash, Timestamp};
 
 use crate::limits::{BULK_ITEMS_MAX, LINE_BYTES_MAX};
+use crate::pushed::Sender;
 use crate::writer::{WriteOutcome, Writer};
 use crate::{Batch, Refusal};
 
@@ -59,6 +60,8 @@ pub enum Outcome {
     Kept,
     /// A stage dropped the document, or it is stored already.
     Dropped,
+    /// The document's line is a part of the event of the item at this index, and shares its fate.
+    Joined(usize),
     /// The document was rejected.
     Refused(Refusal),
     /// The operation is not supported.
@@ -106,13 +109,8 @@ pub fn bulk(
     out: &mut Batch,
 ) -> Result<Vec<Item>, Malformed> {
     let actions = actions(body, index)?;
-    writer.find_roles();
     writer.count_bytes(body.len());
-    let mut items = Vec::with_capacity(actions.len());
-    for action in actions {
-        items.push(action.done(writer, now, out));
-    }
-    Ok(items)
+    Ok(perform(actions, writer, now, out))
 }
 
 /// Writes a single document sent to `/{index}/_doc/{id}`.
@@ -124,11 +122,27 @@ pub fn document(
     now: Timestamp,
     out: &mut Batch,
 ) -> Item {
-    writer.find_roles();
     writer.count_bytes(document.len());
     let index = Some(Arc::from(index));
     let id = id.map(str::to_owned);
-    BulkAction { line: 1, verb: Verb::Create, index, id, document: Some(document) }.done(writer, now, out)
+    let action = BulkAction { line: 1, verb: Verb::Create, index, id, document: Some(document) };
+    perform(vec![action], writer, now, out).pop().expect("each action has an item")
+}
+
+fn perform(actions: Vec<BulkAction<'_>>, writer: &mut Writer, now: Timestamp, out: &mut Batch) -> Vec<Item> {
+    writer.find_roles();
+    let outcomes = Vec::from_iter(actions.iter().map(|action| action.write(writer, now, out)));
+    let mut of_waiting = writer.finish(now, out).into_iter();
+    let outcomes = Vec::from_iter(outcomes.into_iter().map(|outcome| {
+        outcome.unwrap_or_else(|| match of_waiting.next().expect("each waiting document has an outcome") {
+            Ok(WriteOutcome::Kept) => Outcome::Kept,
+            Ok(WriteOutcome::Dropped) => Outcome::Dropped,
+            Ok(WriteOutcome::Joined(line)) => Outcome::Joined(actions.partition_point(|action| action.line < line)),
+            Ok(WriteOutcome::Waiting) => unreachable!("the request has ended"),
+            Err(refusal) => Outcome::Refused(refusal),
+        })
+    }));
+    actions.into_iter().zip(outcomes).map(|(action, outcome)| action.into_item(outcome)).collect()
 }
 
 struct BulkAction<'a> {
@@ -140,27 +154,32 @@ struct BulkAction<'a> {
 }
 
 impl BulkAction<'_> {
-    fn done(self, writer: &mut Writer, now: Timestamp, out: &mut Batch) -> Item {
-        let outcome = match (self.verb, self.document) {
-            (Verb::Update | Verb::Delete, _) => Outcome::Unsupported,
+    /// Returns `None` if the document waits for the end of the request.
+    fn write(&self, writer: &mut Writer, now: Timestamp, out: &mut Batch) -> Option<Outcome> {
+        match (self.verb, self.document) {
+            (Verb::Update | Verb::Delete, _) => Some(Outcome::Unsupported),
             (Verb::Create | Verb::Index, None) => {
                 let refusal = Refusal::Item("the action has no document after it".to_owned());
                 writer.reject(self.line, refusal.clone(), b"", now, out);
-                Outcome::Refused(refusal)
+                Some(Outcome::Refused(refusal))
             }
-            (Verb::Create | Verb::Index, Some(document)) => self.kept(document, writer, now, out),
-        };
+            (Verb::Create | Verb::Index, Some(document)) => self.write_document(document, writer, now, out),
+        }
+    }
+
+    fn into_item(self, outcome: Outcome) -> Item {
         let has_own_id = self.id.is_some();
         let id =
             self.id.unwrap_or_else(|| made_id(self.index.as_deref(), self.line, self.document.unwrap_or_default()));
         Item { verb: self.verb, index: self.index, id, has_own_id, outcome }
     }
 
-    fn kept(&self, document: &[u8], writer: &mut Writer, now: Timestamp, out: &mut Batch) -> Outcome {
+    fn write_document(&self, document: &[u8], writer: &mut Writer, now: Timestamp, out: &mut Batch) -> Option<Outcome> {
         if document.len() > LINE_BYTES_MAX {
             writer.reject(self.line, Refusal::TooLong, &document[..LINE_BYTES_MAX], now, out);
-            return Outcome::Refused(Refusal::TooLong);
+            return Some(Outcome::Refused(Refusal::TooLong));
         }
+        writer.begin_pushed(self.line, Sender::Shipper);
         let outcome = writer.object(document, now, out, |draft| {
             let fields = [(INDEX, self.index.as_deref()), (EVENT_ID, self.id.as_deref())];
             for ([name, other], value) in fields {
@@ -170,11 +189,12 @@ impl BulkAction<'_> {
             Ok(())
         });
         match outcome {
-            Ok(WriteOutcome::Kept) => Outcome::Kept,
-            Ok(WriteOutcome::Dropped) => Outcome::Dropped,
+            Ok(WriteOutcome::Kept) => Some(Outcome::Kept),
+            Ok(WriteOutcome::Dropped) => Some(Outcome::Dropped),
+            Ok(WriteOutcome::Waiting | WriteOutcome::Joined(_)) => None,
             Err(refusal) => {
                 out.reject(self.line, &refusal);
-                Outcome::Refused(refusal)
+                Some(Outcome::Refused(refusal))
             }
         }
     }

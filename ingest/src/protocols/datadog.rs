@@ -1,8 +1,8 @@
 //! Decodes Datadog's log intake: an object, or a list of objects.
 //!
 //! `ddtags` (`env:prod,team:a,team:b,blue`) becomes fields: `env`, the list `team`, and `blue` in the list `tags`. A
-//! tag with the name of an existing field becomes `ddtags.NAME`. `status` sets `level`. If `message` is an object, its
-//! members move to the top level.
+//! tag with the name of an existing field becomes `ddtags.NAME`. `status` sets `level`, unless the line has one. If
+//! `message` is an object, its members move to the top level.
 
 use std::collections::BTreeMap;
 
@@ -14,6 +14,7 @@ use crate::Severity;
 use crate::draft::Draft;
 use crate::event::{MESSAGE, TIME_NAMES};
 use crate::limits::LINE_BYTES_MAX;
+use crate::pushed::Sender;
 use crate::writer::Writer;
 use crate::{Batch, Refusal, numbers};
 
@@ -48,7 +49,7 @@ pub fn datadog(
         true => each_into(text, out, take)?,
         false => take(text, out),
     }
-    Ok(tally)
+    Ok(tally.finish(writer, now, out))
 }
 
 fn read(
@@ -62,12 +63,13 @@ fn read(
     if object.len() > LINE_BYTES_MAX {
         return tally.reject(Refusal::TooLong, writer, object.as_bytes(), now, out);
     }
+    writer.begin_pushed(tally.items() + 1, Sender::Client);
     let outcome = writer.object(object.as_bytes(), now, out, |draft| {
         unfold_message(draft)?;
         split_tags(draft)?;
         level(draft)?;
         if !TIME_NAMES.iter().any(|name| draft.has(name)) {
-            draft.time = time;
+            draft.assume_time(time);
         }
         Ok(())
     });
@@ -92,7 +94,11 @@ fn unfold_message(draft: &mut Draft<'_>) -> Result<(), Refusal> {
 fn level(draft: &mut Draft<'_>) -> Result<(), Refusal> {
     let Some(Value::Str(status)) = draft.fields.value("status") else { return Ok(()) };
     match Severity::of_word(status) {
-        Some(level) if !draft.has("level") => draft.text("level", level.name()),
+        Some(level) if !draft.has("level") => {
+            // The agent says `info` for every line, or `error` for all that a container writes to stderr.
+            draft.fields.assumed.level = true;
+            draft.text("level", level.name())
+        }
         _ => Ok(()),
     }
 }

@@ -1,7 +1,7 @@
 //! Decodes the bodies of Splunk's HTTP Event Collector: JSON objects, concatenated or in an array.
 //!
-//! If `event` is an object, its members become fields; anything else becomes the `message`, and text is parsed with the
-//! source's format if it has one. Docker's `line` is the message of an object without one. The members of `fields`
+//! If `event` is an object, its members become fields; anything else becomes the `message`, which is read as a
+//! [pushed line](crate::pushed). Docker's `line` is the message of an object without one. The members of `fields`
 //! become fields and `host` becomes `host.name`; the event's own fields with these names become `NAME_extracted`.
 //! `source`, `sourcetype` and `index` keep their names, or get the prefix `splunk.` if the event has such a field.
 //! `time` is in seconds, or in milliseconds from 10¹² on.
@@ -22,6 +22,7 @@ use self::objects::{Objects, Piece};
 use crate::draft::Draft;
 use crate::event::{MESSAGE, PARSE_ERROR};
 use crate::limits::LINE_BYTES_MAX;
+use crate::pushed::Sender;
 use crate::text::INVALID_UTF8;
 use crate::{Batch, Refusal, WriteOutcome, Writer, json, time};
 
@@ -114,7 +115,10 @@ impl<'b> Events<'b> {
                 }
                 Ok(Some(self.unread(fault, &String::from_utf8_lossy(piece), writer, now, batch)))
             }
-            None if self.any_read => Ok(None),
+            None if self.any_read => {
+                writer.finish(now, batch);
+                Ok(None)
+            }
             None => Err(self.fault.take().unwrap_or(Fault::NoData)),
         }
     }
@@ -134,13 +138,14 @@ impl<'b> Events<'b> {
         self.count += 1;
         let damaged = matches!(text, Cow::Owned(_));
         let finds_time = self.finds_time;
+        writer.begin_pushed(self.count, Sender::Client);
         let outcome = writer.event_or_text(now, batch, |draft, why| {
             fill(draft, &envelope, damaged, why)?;
             if finds_time
                 && draft.time.is_none()
                 && let Some(event) = envelope.event
             {
-                draft.time = leading_time(&plain(event), draft);
+                draft.assume_time(leading_time(&plain(event), draft));
             }
             Ok(())
         });

@@ -8,7 +8,7 @@ use crate::{Batch, Refusal};
 /// The number of items with each outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
-    /// Events added to the batch.
+    /// Items whose content was added to the batch.
     pub kept: u64,
     /// Events that a stage dropped.
     pub dropped: u64,
@@ -25,13 +25,24 @@ impl Tally {
     /// Records the outcome of one item. A reject has already been counted for the source.
     pub(crate) fn note(&mut self, outcome: Result<WriteOutcome, Refusal>, out: &mut Batch) {
         match outcome {
-            Ok(WriteOutcome::Kept) => self.kept += 1,
+            Ok(WriteOutcome::Kept | WriteOutcome::Waiting | WriteOutcome::Joined(_)) => self.kept += 1,
             Ok(WriteOutcome::Dropped) => self.dropped += 1,
             Err(refusal) => {
                 self.rejected += 1;
                 out.reject(self.items(), &refusal);
             }
         }
+    }
+
+    /// Ends the request, and corrects the count for the items that had to wait.
+    pub(crate) fn finish(mut self, writer: &mut Writer, now: Timestamp, out: &mut Batch) -> Tally {
+        let outcomes = writer.finish(now, out);
+        let dropped = outcomes.iter().filter(|outcome| **outcome == Ok(WriteOutcome::Dropped)).count() as u64;
+        let rejected = outcomes.iter().filter(|outcome| outcome.is_err()).count() as u64;
+        self.kept -= dropped + rejected;
+        self.dropped += dropped;
+        self.rejected += rejected;
+        self
     }
 
     /// Rejects an item that violates its protocol.

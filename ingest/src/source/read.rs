@@ -182,6 +182,7 @@ fn described<'t>(
     });
     let time_field = options.text("time_field").map(|(_, name)| name.to_owned());
     let usual_format = if spec.kubernetes.is_some() { Format::Cri } else { usual.decoder_config.format };
+    let detects_pushed_lines = format == Some(Format::Detect);
     let format = format.unwrap_or(usual_format);
     let time_form = options.text("time_format");
     let pattern = pattern::read(format, time_field.is_some(), time_form, options);
@@ -189,6 +190,7 @@ fn described<'t>(
     let labelled = labelled(name, usual.decoder_config, options);
     let mut decoder_config = DecoderConfig {
         format,
+        detects_pushed_lines,
         time_field,
         pattern,
         time_form: time_form.map(|(_, form)| form.into()),

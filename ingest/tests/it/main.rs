@@ -4,6 +4,7 @@ mod ambiguous;
 mod chunks;
 mod containers;
 mod datagrams;
+mod doors;
 mod encodings;
 mod envelopes;
 mod event_times;

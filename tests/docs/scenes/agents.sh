@@ -24,4 +24,4 @@ send_with_all() {
     send_with_journald
     for source in relp syslog journald; do eventually prints 'sent by' vigil query "source:=$source"; done
 }
-before 'vigil query' 'send_with_all'
+before "vigil query '_time" 'send_with_all'

@@ -17,7 +17,7 @@ use crate::inputs::Delivered;
 const NO_INDEX: &str = "logs";
 
 /// The outcome of one action.
-#[derive(Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) enum End {
     /// The event was committed, or a stage of its source dropped it.
     Created,
@@ -29,11 +29,13 @@ pub(super) enum End {
 pub(super) fn ends(items: &[Item], delivered: &Delivered, refused: StatusCode) -> Vec<End> {
     let mut places = Places::new(&delivered.refused);
     let reason = || delivered.failure.as_ref().map_or_else(|| "not taken".to_owned(), ToString::to_string);
-    let end = |item: &Item| match &item.outcome {
+    let mut end_of = |item: &Item, earlier: &[End]| match &item.outcome {
         Outcome::Kept if places.next_is_refused() => {
             End::Refused { status: refused, kind: kind(refused), reason: reason() }
         }
         Outcome::Kept | Outcome::Dropped => End::Created,
+        // If the event was refused, the client must send all its lines again.
+        Outcome::Joined(first) => earlier[*first].clone(),
         Outcome::Refused(refusal) => End::Refused {
             status: StatusCode::BAD_REQUEST,
             kind: "document_parsing_exception",
@@ -45,7 +47,11 @@ pub(super) fn ends(items: &[Item], delivered: &Delivered, refused: StatusCode) -
             reason: format!("[{}] is not possible: what is logged stays as it is", item.verb.name()),
         },
     };
-    items.iter().map(end).collect()
+    let mut ends = Vec::with_capacity(items.len());
+    for item in items {
+        ends.push(end_of(item, &ends));
+    }
+    ends
 }
 
 /// Walks through the indexes of a batch, checking each against the refused ranges.

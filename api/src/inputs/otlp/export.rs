@@ -106,6 +106,8 @@ impl Reading {
                 }
             }
         }
+        // The limit may have ended the loop while some records were waiting.
+        writer.finish(self.backend.now(), &mut batch);
         for records in batch.take_rest() {
             let _ = self.sender.blocking_send(records);
         }

@@ -17,6 +17,7 @@ mod series;
 mod subscriptions;
 mod tokens;
 mod traces;
+mod unparsed_lines;
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -138,6 +139,8 @@ pub(crate) fn run(context: &Context, args: DoctorArgs) -> Result<Exit, Failure> 
         let parts = Collector { client: &client, status: &status, loaded: &loaded, findings: &findings, log }.collect();
         return bundle.finish(&parts, &context.style);
     }
+    // These findings quote events, so they are no part of a bundle.
+    findings.extend(status.iter().flat_map(|status| unparsed_lines::check(&client, &status.ingest.sources)));
     conclude(&findings, &context.style)
 }
 

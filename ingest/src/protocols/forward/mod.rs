@@ -3,7 +3,7 @@
 //! A message is `[tag, time, record, options]`, `[tag, [[time, record], …], options]`, or `[tag, bytes, options]`,
 //! where the bytes are concatenated entries, optionally compressed with gzip or zstd. An entry may start with `[time,
 //! {metadata}]` instead of a time. `nil` is a heartbeat. The tag becomes the field `tag` (`forward.tag` if the record
-//! has its own). The record's `message`, or else `log`, is parsed with the source's format. An unreadable entry is
+//! has its own). The record's `message`, or else `log`, is read as a [pushed line](crate::pushed). An unreadable entry is
 //! stored as text with a `parse_error`.
 //!
 //! The socket's owner splits the bytes with [`Messages`], opens each with [`Message::read`], takes its events in steps,
@@ -20,6 +20,7 @@ use vigil_model::Timestamp;
 use super::msgpack::{Head, Reader, Span, put_text};
 use super::unread;
 use crate::limits::FORWARD_MESSAGE_BYTES_MAX;
+use crate::pushed::Sender;
 use crate::{Batch, Writer};
 
 pub use handshake::{Ping, digest, helo, pong};
@@ -125,7 +126,11 @@ impl<'a> Message<'a> {
             self.entry(writer, now, out);
         }
         writer.count_bytes(self.at - start);
-        self.at < self.entries.len()
+        let has_more = self.at < self.entries.len();
+        if !has_more {
+            writer.finish(now, out);
+        }
+        has_more
     }
 
     /// Returns the acknowledgement if the client requested one. Send it once every event of the message is durable.
@@ -149,6 +154,7 @@ impl<'a> Message<'a> {
         self.cut_off = whole.is_none();
         let entry = whole.unwrap_or_else(|| Reader(unread::first(rest)));
         self.at += entry.0.len();
+        writer.begin_pushed(self.number, Sender::Shipper);
         let kept = match whole.and_then(|entry| record::parts(entry, self.bare)) {
             Some(entry) => writer.event_or_text(now, out, |draft, why| entry.fill(&self.tag, draft, why)),
             None => {

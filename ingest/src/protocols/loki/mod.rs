@@ -1,7 +1,7 @@
 //! Decodes Loki's push API: streams with labels, whose lines each have a time and metadata.
 //!
 //! Labels and metadata become fields under their own names, except that `message` becomes `message_`. The line is the
-//! message, parsed with the source's format if it has one. On a name conflict the label wins, then the metadata, and
+//! message, and is [read](crate::pushed) if the source asks for it. On a name conflict the label wins, then the metadata, and
 //! the loser becomes `NAME_extracted`, as in Loki. Also as in Loki, two fields are added if missing: `service_name`,
 //! from the first label that names a service, and `detected_level`, one of seven levels, from labels, metadata or the
 //! line. Where Loki would write `unknown_service` or `unknown`, no field is stored, but queries through Loki's API
@@ -26,6 +26,7 @@ pub use self::protobuf::protobuf;
 use super::tally::Tally;
 use super::wire::Malformed;
 use crate::event::{MESSAGE, PARSE_ERROR, SOURCE};
+use crate::pushed::Sender;
 use crate::writer::Writer;
 use crate::{Batch, Refusal};
 
@@ -137,10 +138,11 @@ impl<'w> Push<'w> {
 
     /// Returns the result for a body with this many streams.
     fn end(self, streams: u64) -> Result<Tally, Undecodable> {
+        let tally = self.tally.finish(self.writer, self.now, self.out);
         match (streams, self.full) {
             (0, _) => Err(Undecodable::NoStreams),
             (_, true) => Err(Undecodable::TooLarge),
-            _ => Ok(self.tally),
+            _ => Ok(tally),
         }
     }
 
@@ -149,6 +151,7 @@ impl<'w> Push<'w> {
         if self.full {
             return;
         }
+        let parsed = self.writer.begin_pushed(self.tally.items() + 1, Sender::OfStream);
         let outcome = self.writer.event(self.now, self.out, |draft| {
             let labels = &stream.labels;
             let metadata = &entry.metadata;
@@ -170,7 +173,7 @@ impl<'w> Push<'w> {
             {
                 draft.text(SERVICE_NAME, service)?;
             }
-            match (Sent { source: draft.has(SOURCE), parsed: draft.parser.is_some() }) {
+            match (Sent { source: draft.has(SOURCE), parsed }) {
                 Sent { source: false, parsed: false } => draft.text(STREAM_FIELDS, &stream.fields)?,
                 sent => draft.text(STREAM_FIELDS, &Stream::fields(&stream.labels, sent))?,
             }

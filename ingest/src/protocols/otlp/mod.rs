@@ -3,7 +3,7 @@
 //!
 //! How a log record is mapped:
 //!
-//! - A string body is the `message`, parsed with the source's format if it has one. A map becomes fields, and any other
+//! - A string body is the `message`, and is read as a [pushed line](crate::pushed). A map becomes fields, and any other
 //!   value becomes the `message` as text.
 //! - Attributes of the record, the resource and the scope become fields under their own names, the scope's with the
 //!   prefix `otel.scope.`. Maps become dotted names, lists stay lists, and a map inside a list becomes compact JSON
@@ -36,6 +36,7 @@ use vigil_model::Timestamp;
 use self::items::{Items, Walked};
 use self::record::Origin;
 use crate::limits::LINE_BYTES_MAX;
+use crate::pushed::Sender;
 use crate::{Batch, Refusal, WriteOutcome, Writer};
 
 pub use self::answer::{Code, Status, export_answer};
@@ -107,8 +108,12 @@ impl<'b> Export<'b> {
     /// last.
     pub fn next(&mut self, writer: &mut Writer, now: Timestamp, batch: &mut Batch) -> Option<WriteOutcome> {
         loop {
-            // The structure was validated in `open`, so this cannot fail.
-            match self.walk.next()?.ok()? {
+            // The structure was validated in `open`, so only the end stops the walk.
+            let Some(Ok(step)) = self.walk.next() else {
+                writer.finish(now, batch);
+                return None;
+            };
+            match step {
                 Step::Resource(bytes) => self.origin = Origin::of_resource(self.encoding, bytes),
                 Step::Scope(bytes) => self.enter(bytes),
                 Step::Record(bytes) => {
@@ -145,6 +150,7 @@ impl<'b> Export<'b> {
         if self.walk.signal == Signal::Traces {
             return writer.span(now, batch, |draft| spans::fill(draft, origin?, self.encoding, sized(bytes)?));
         }
+        writer.begin_pushed(self.done, Sender::Client);
         writer.event(now, batch, |draft| {
             let origin = origin?;
             let record = messages::log_record(self.encoding, sized(bytes)?)?;

@@ -152,7 +152,10 @@ pub(super) fn is_id(bytes: &[u8]) -> bool {
 /// Sets the time from the record, else from its message, else from its observed time.
 fn time(draft: &mut Draft<'_>, record: &LogRecord) -> Result<(), Refusal> {
     let event_time = readable(record.time_unix_nano);
-    draft.time = event_time.or(draft.time).or(readable(record.observed_time_unix_nano));
+    match event_time {
+        Some(time) => draft.time = Some(time),
+        None => draft.assume_time(readable(record.observed_time_unix_nano)),
+    }
     if record.time_unix_nano != 0 && event_time.is_none() {
         draft.text(PARSE_ERROR, &format!("otlp: the time {} is beyond the year 2262", record.time_unix_nano))?;
     }

@@ -9,7 +9,9 @@ use super::os::files::write_private;
 
 /// The edition from which `alerts.quote_lines` is true unless it is set.
 pub(crate) const QUOTES_LINES: u32 = 1;
-const LATEST: u32 = QUOTES_LINES;
+/// The edition from which the format of the lines that agents push is detected.
+pub(crate) const DETECTS_PUSHED_LINES: u32 = 1;
+const LATEST: u32 = DETECTS_PUSHED_LINES;
 const EDITION: &str = "edition ";
 
 /// Gives the latest defaults to a data directory that has no log yet. One that has lost its log keeps its own.

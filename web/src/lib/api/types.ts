@@ -4424,6 +4424,8 @@ export type SourceStatus = {
   rejected: number;
   /** Number of datagrams and connections that could not be accepted. */
   turned_away: number;
+  /** Whether it stores the lines of agents unparsed, which a new installation does not; absent if false. */
+  unparsed_lines?: boolean;
 };
 
 export type Span = {

@@ -79,6 +79,7 @@ pub(super) const NAMES: &[(NameClass, &[&str])] = &[
 pub(super) const TRANSPARENT: &[&str] = &[
     "value", "confirm", "confirmation", "repeat", "again", "plain", "clear", "text", "raw", "hash", "digest", "old",
     "new", "current", "string", "str", "data", "enc", "encrypted", "hex", "pem", "b", "base", "v", "input",
+    "extracted",
 ];
 
 /// Last words of keys that describe a secret without holding it.

@@ -46,6 +46,13 @@ impl Ledger {
         Ledger { log, admin, cache: Mutex::default() }
     }
 
+    /// Returns the edition of the defaults that the founder has declared, unless this node is the founder.
+    pub(crate) fn defaults_of_founder(&self) -> Option<u32> {
+        let control = self.log.members.snapshot();
+        let founder = control.founder().filter(|founder| *founder != self.me())?;
+        control.storage_policy(&founder).map(|policy| policy.defaults)
+    }
+
     pub(crate) fn me(&self) -> NodeId {
         self.log.members.me()
     }

@@ -84,7 +84,11 @@ pub(crate) struct Inputs {
     own_at_start: Arc<OwnFile>,
     fleet: FleetService,
     selection: Selection,
+    /// The edition of the data directory's defaults.
+    own_defaults: u32,
     progress: Progress,
+    /// Whether the running sources have the default of detecting the format of pushed lines.
+    detects_pushed_lines: bool,
     /// The files that the stages of fleet settings read.
     fleet_files: Vec<Watched>,
     /// Why a change of those files was not taken up.
@@ -192,7 +196,9 @@ impl Inputs {
             own_at_start: Arc::clone(&own),
             own,
             selection: Selection::default(),
+            own_defaults: crate::base::defaults::edition_of(&settings.data_dir),
             progress: Progress::new(fleet.ledger.me()),
+            detects_pushed_lines: false,
             fleet_files: Vec::new(),
             stale_files: None,
             plugin_inputs: PluginInputs::default(),
@@ -218,6 +224,7 @@ impl Inputs {
         };
         // What the node last reported to run, whichever version is active by now.
         inputs.selection.versions = inputs.known_fleet().running(inputs.fleet.ledger.me());
+        inputs.detects_pushed_lines = inputs.should_detect_pushed_lines();
         let prepared = inputs.prepare_own(&inputs.own, read.sources).await?;
         inputs.configure_plugins(loaded);
         inputs.configure_connections(loaded);
@@ -258,12 +265,21 @@ impl Inputs {
 
     /// Applies changes of the settings files and certificates.
     async fn poll(&mut self) {
-        if self.adopt_new_file() || self.changed() {
+        let has_other_defaults = self.detects_pushed_lines != self.should_detect_pushed_lines();
+        if self.adopt_new_file() || self.changed() || has_other_defaults {
+            // A reload that is refused is not repeated before a file changes.
+            self.detects_pushed_lines = self.should_detect_pushed_lines();
             self.reload().await;
         }
         self.poll_fleet_files().await;
         self.state.threat_feeds.fetch_due();
         self.refresh_certificates();
+    }
+
+    /// A line must mean the same at every member, so one that joins follows the founder.
+    fn should_detect_pushed_lines(&self) -> bool {
+        let edition = self.fleet.ledger.defaults_of_founder().unwrap_or(self.own_defaults);
+        edition >= crate::base::defaults::DETECTS_PUSHED_LINES
     }
 
     fn refresh_certificates(&mut self) {

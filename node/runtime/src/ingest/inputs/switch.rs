@@ -109,6 +109,7 @@ impl Inputs {
     }
 
     async fn prepare_sources(&self, sources: Sources, scrape: ScrapeSettings) -> Result<Prepared, InputError> {
+        let sources = if self.detects_pushed_lines { sources.detecting_pushed_lines() } else { sources };
         let sources = sources.counting_on(&self.sources());
         let from_listeners = self.listeners.spare_sockets(&sources);
         let sockets = self.sockets.plan(&sources, from_listeners).await?;

@@ -1,0 +1,211 @@
+//! Tests that a line means the same by any door: the same logs go through a file and through every agent's protocol.
+//!
+//! `VIGIL_SEED` and `VIGIL_ROUNDS` choose other histories. `VIGIL_SAMPLES` names a folder of real files to send as well.
+
+mod agents;
+mod examples;
+mod logs;
+
+use std::collections::BTreeMap;
+
+use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Pipeline};
+use vigil_model::common::CommonField;
+use vigil_model::{Class, Record, Timestamp};
+
+use self::agents::{Door, Sent};
+use self::logs::{Log, Random};
+
+/// Later than every line.
+const NOW: Timestamp = Timestamp(1_798_000_000_000_000_000);
+
+/// The settings of a new installation.
+fn detecting() -> DecoderConfig {
+    DecoderConfig { detects_pushed_lines: true, lenient: true, pipeline: Pipeline::none(), ..DecoderConfig::default() }
+}
+
+#[derive(Clone, Debug, PartialEq)]
+struct Stored {
+    time: Option<Timestamp>,
+    level: Option<String>,
+    message: Option<String>,
+    fields: BTreeMap<String, String>,
+}
+
+impl Stored {
+    fn of(record: &Record<'_>) -> Stored {
+        let common = |field: CommonField| field.find(|name| record.get(name)).map(|(_, value)| value.to_string());
+        Stored {
+            time: (!record.time_assumed()).then(|| record.time()),
+            level: common(CommonField::Level),
+            message: common(CommonField::Message).map(|message| message.trim_end_matches('\n').to_owned()),
+            fields: record.fields().map(|(name, value)| (name.to_owned(), value.to_string())).collect(),
+        }
+    }
+
+    fn all(batch: &mut Batch) -> Vec<Stored> {
+        assert_eq!(batch.rejects().named(), []);
+        batch.waiting().map(|record| Stored::of(&record)).collect()
+    }
+
+    fn has_word(&self, word: &str) -> bool {
+        self.fields.values().any(|value| value.contains(word))
+    }
+
+    /// Returns how it differs from the event of a followed file, if a search could tell.
+    fn differs_from(&self, of_file: &Stored) -> Option<String> {
+        if (self.time, &self.level, &self.message) != (of_file.time, &of_file.level, &of_file.message) {
+            return Some(format!("{self:?} instead of {of_file:?}"));
+        }
+        let has = |name: &str, value| self.fields.get(name) == Some(value);
+        let mut others = of_file.fields.iter().filter(|(name, _)| *name != "message");
+        let missing = others.find(|(name, value)| !has(name, value) && !has(&format!("{name}_extracted"), value));
+        missing.map(|field| format!("{self:?} lacks {field:?}"))
+    }
+}
+
+fn follow_file(text: &str) -> Vec<Stored> {
+    let mut batch = Batch::new(Class::Logs);
+    let mut decoder = Decoder::new(detecting());
+    decoder.keep_detecting();
+    decoder.feed(text.as_bytes(), NOW, &mut batch);
+    decoder.finish(NOW, &mut batch);
+    Stored::all(&mut batch)
+}
+
+#[expect(clippy::disallowed_methods, reason = "only the choice of seeds comes from outside")]
+fn seeds() -> std::ops::Range<u64> {
+    let setting = |name| std::env::var(name).ok().map(|number| number.parse::<u64>().expect("a number"));
+    let first = setting("VIGIL_SEED").unwrap_or(0);
+    first..first + setting("VIGIL_ROUNDS").unwrap_or(40)
+}
+
+/// Interleaves the lines of several files, as an agent that follows them all does. Where `keeps_events_whole`, no request
+/// ends inside an event.
+fn requests(logs: &[Log], keeps_events_whole: bool, random: &mut Random) -> Vec<Vec<Sent>> {
+    let mut unsent = Vec::from_iter(logs.iter().map(|log| log.lines().enumerate().peekable()));
+    let mut requests = vec![Vec::new()];
+    let size = random.pick(&[1, 4, 30, 1_000]);
+    loop {
+        let open = Vec::from_iter((0..logs.len()).filter(|file| unsent[*file].peek().is_some()));
+        if open.is_empty() {
+            return requests;
+        }
+        let file = random.pick(&open);
+        let (number, (_, line)) = unsent[file].next().expect("it is open");
+        requests.last_mut().expect("a request").push(Sent {
+            file,
+            offset: 100 * number,
+            line: line.to_owned(),
+            time: None,
+        });
+        let is_between_events = unsent.iter_mut().all(|lines| lines.peek().is_none_or(|(_, (begins, _))| *begins));
+        if random.below(size) == 0 && (is_between_events || !keeps_events_whole) {
+            requests.push(Vec::new());
+        }
+    }
+}
+
+fn of_file(stored: &[Stored], file: usize) -> Vec<&Stored> {
+    stored.iter().filter(|event| event.has_word(&agents::path(file))).collect()
+}
+
+#[test]
+fn every_door_stores_what_was_logged() {
+    for seed in seeds() {
+        let mut random = Random(seed);
+        let logs = Vec::from_iter((0..=random.below(3)).map(|_| Log::random(&mut random)));
+        let requests = requests(&logs, true, &mut random);
+        for door in Door::ALL {
+            let stored = door.send(&requests, &detecting());
+            for (file, log) in logs.iter().enumerate() {
+                let context = format!("seed {seed}, {door:?}, the log\n{}", log.text());
+                let stored = of_file(&stored, file);
+                let followed = follow_file(&log.text());
+                assert_eq!([stored.len(), followed.len()], [log.events.len(); 2], "{context}: {stored:#?}");
+                for ((stored, followed), logged) in stored.into_iter().zip(&followed).zip(&log.events) {
+                    assert_eq!(
+                        (stored.time, stored.level.as_deref()),
+                        (Some(logged.time), Some(logged.level)),
+                        "{context}"
+                    );
+                    assert_eq!(stored.differs_from(followed), None, "{context}");
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn no_word_is_lost_wherever_a_request_ends() {
+    for seed in seeds() {
+        let mut random = Random(seed);
+        let logs = Vec::from_iter((0..=random.below(3)).map(|_| Log::random(&mut random)));
+        let mut requests = requests(&logs, false, &mut random);
+        // The programs share their output.
+        if random.below(2) == 0 {
+            requests.iter_mut().flatten().for_each(|sent| sent.file = 0);
+        }
+        for door in Door::ALL.into_iter().chain(Door::OF_STREAMS) {
+            let stored = door.send(&requests, &detecting());
+            for word in logs.iter().flat_map(|log| &log.events).flat_map(|event| &event.words) {
+                let events = stored.iter().filter(|event| event.has_word(word)).count();
+                assert_eq!(events, 1, "seed {seed}, {door:?}: {word} in {stored:#?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn clients_of_streams_get_their_lines_back() {
+    for seed in seeds() {
+        let mut random = Random(seed);
+        let log = Log::random(&mut random);
+        let requests = requests(std::slice::from_ref(&log), true, &mut random);
+        for door in Door::OF_STREAMS {
+            let stored = door.send(&requests, &detecting());
+            let lines = stored.iter().map(|event| event.message.as_deref().unwrap());
+            assert!(lines.eq(log.lines().map(|(_, line)| line)), "seed {seed}, {door:?}: {stored:#?}");
+            let first_lines = stored.iter().zip(log.lines()).filter(|(_, (begins, _))| *begins);
+            for ((stored, _), logged) in first_lines.zip(&log.events) {
+                assert_eq!(stored.level.as_deref(), Some(logged.level), "seed {seed}, {door:?}: {stored:?}");
+            }
+        }
+    }
+}
+
+/// Tables and files whose events are no lines are left out, because a request lacks their beginning.
+#[test]
+fn real_files_mean_the_same_by_every_door() {
+    let committed = [include_str!("samples/shop.log")].map(|text| ("shop.log".to_owned(), text.to_owned()));
+    let folder = std::env::var_os("VIGIL_SAMPLES").into_iter().flat_map(|folder| std::fs::read_dir(folder).unwrap());
+    let paths = folder.map(|entry| entry.unwrap().path());
+    let texts = paths.filter_map(|path| Some((path.display().to_string(), std::fs::read_to_string(path).ok()?)));
+    let mut faults = Vec::new();
+    for (name, text) in committed.into_iter().chain(texts.filter(|(name, text)| is_log(name, text))) {
+        let followed = follow_file(&text);
+        let sent = |(offset, line): (usize, &str)| Sent { file: 0, offset, line: line.to_owned(), time: None };
+        let request = [Vec::from_iter(text.trim_start_matches(['\r', '\n']).lines().enumerate().map(sent))];
+        for door in Door::ALL {
+            let stored = door.send(&request, &detecting());
+            let level_of_agent = door.assumed_level().map(str::to_owned);
+            let expected = followed
+                .iter()
+                .map(|event| Stored { level: event.level.clone().or(level_of_agent.clone()), ..event.clone() });
+            let count = (stored.len() != followed.len()).then(|| format!("{} for {}", stored.len(), followed.len()));
+            let fault = count.or_else(|| stored.iter().zip(expected).find_map(|(it, file)| it.differs_from(&file)));
+            faults.extend(fault.map(|fault| format!("{name}, {door:?}: {fault}")));
+        }
+    }
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+}
+
+fn is_log(name: &str, text: &str) -> bool {
+    let mut decoder = Decoder::new(detecting());
+    let mut batch = Batch::new(Class::Logs);
+    decoder.feed(text.as_bytes(), NOW, &mut batch);
+    decoder.settle(NOW, &mut batch);
+    let has_lines = decoder.format().is_of_lines() || decoder.format() == Format::Ndjson;
+    has_lines
+        && decoder.format() != Format::W3c
+        && ![".md", ".py", ".csv", "expected.ndjson"].iter().any(|ending| name.ends_with(ending))
+}
