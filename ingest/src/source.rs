@@ -168,6 +168,8 @@ pub struct Spec {
     pub proxy_protocol: bool,
     /// Glob patterns of the files to read.
     pub paths: Vec<String>,
+    /// Glob patterns of files that `paths` is not meant to match.
+    pub exclude: Vec<String>,
     /// Set if it may read only some directories, whatever its globs match.
     pub confinement: Option<Confinement>,
     /// Whether newly discovered files are read from their end.
@@ -261,6 +263,7 @@ impl Spec {
             client_ca: None,
             proxy_protocol: false,
             paths: Vec::new(),
+            exclude: Vec::new(),
             confinement: None,
             from_end: false,
             kubernetes: None,

@@ -107,3 +107,19 @@ fn a_dry_run_needs_no_node() {
     let line: serde_json::Value = serde_json::from_slice(&shown.stdout).expect("JSON");
     assert_eq!((&line["format"], &line["events"]), (&"text".into(), &3.into()));
 }
+
+#[test]
+fn events_of_several_files_name_their_own() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let node = NodeProcess::start(&place.path().join("data"));
+    let files = [("a.log", "plain\n"), ("bü.json", "{\"message\":\"object\"}\n")].map(|(name, content)| {
+        let path = place.path().join(name);
+        std::fs::write(&path, content).expect("writable");
+        path.display().to_string()
+    });
+    let sent = run(&["ingest", &files[0], &files[1], "--url", &node.url]);
+    assert!(sent.status.success(), "{}", text(&sent.stderr));
+    for (word, file) in ["plain", "object"].iter().zip(&files) {
+        assert_eq!(node.client().rows(&format!("message:={word}"))[0]["log.file.path"], *file);
+    }
+}

@@ -156,6 +156,9 @@ fn described<'t>(
     spec.client_ca = options.text("client_ca").map(|(_, path)| path.to_owned());
     spec.proxy_protocol = options.flag("proxy_protocol", false);
     spec.paths = options.texts("paths").into_iter().map(|(_, path)| path.to_owned()).collect();
+    if input_kind == InputKind::File {
+        spec.exclude = options.texts("exclude").into_iter().map(|(_, glob)| glob.to_owned()).collect();
+    }
     spec.from_end = options.flag("from_end", false);
     spec.kubernetes = Kubernetes::read(input_kind, options);
     spec.connections = options

@@ -2,7 +2,7 @@
 
 use std::future::Future;
 use std::pin::Pin;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use vigil_ingest::{Kubernetes, Transforms};
 use vigil_model::{Class, Records, Timestamp};
@@ -43,6 +43,11 @@ pub trait Intake: Send + Sync + 'static {
     /// Returns a monotonic time, used to measure how long files are idle.
     fn instant(&self) -> Instant {
         Instant::now()
+    }
+
+    /// Resolves after `time` by that clock. A file source pauses so between two looks at its files.
+    fn pause(&self, time: Duration) -> Pin<Box<dyn Future<Output = ()> + Send>> {
+        Box::pin(tokio::time::sleep(time))
     }
 
     /// Returns how many of the connections that a source allows the node can afford.

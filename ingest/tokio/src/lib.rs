@@ -11,6 +11,7 @@
 //! Files and the protocols with acknowledgements lose nothing: unstored data is read or sent again.
 
 mod batcher;
+mod compression;
 mod confined;
 mod control;
 mod drain;
@@ -33,6 +34,7 @@ mod udp;
 mod unpack;
 mod wef;
 
+pub use compression::decompressed;
 pub use confined::open_confined;
 pub use error::SourceError;
 pub use intake::{Intake, NotStored, Submitted};

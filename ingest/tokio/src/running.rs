@@ -208,7 +208,7 @@ impl Running {
             self.open(listen, plan, spare)?;
         }
         match spec.input_kind {
-            InputKind::File => file::check(&spec.paths, &self.state, &spec.name)?,
+            InputKind::File => file::check(spec, &self.state)?,
             InputKind::Stdin if plan.pipe.is_some() => {
                 return Err(SourceError::DuplicateStdin);
             }

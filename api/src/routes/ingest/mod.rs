@@ -36,6 +36,8 @@ use crate::schemas::{Content, Either, json_text};
 /// The parameters that hints list. The deprecated `seal` and `durable` are accepted too.
 const PARAMETERS: &[&str] =
     &["source", "format", "time_field", "message_field", "flush", "class", "replicas", "timeout"];
+/// The field that names an event's file, as in a file source.
+const FILE_PATH: &str = "log.file.path";
 /// Default timeout for waiting on peer copies.
 const COPIES_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -97,6 +99,7 @@ pub(super) fn routes(api: &mut Routes) {
              same key with another body or other parameters gets 422 `key_reused`. The body is buffered, so it may \
              have at most 32 MiB. Every full member that has received the first attempt recognises a repeat",
         );
+        op.header("X-Vigil-File").about("Sets `log.file.path` on events that lack it");
         op.required_body()
             .media("application/x-ndjson")
             .text_example("{\"level\":\"error\",\"message\":\"disk full\"}\n")
@@ -317,10 +320,15 @@ impl IngestOptions {
         let mut params = Params::of_uri(&parts.uri);
         let named_source = named(&mut params, "source")?;
         let usual = inputs::decoder_config(app, InputKind::Ingest, Class::Logs, parts, named_source.as_deref())?;
-        let usual = match named_source {
+        let mut usual = match named_source {
             Some(name) => with_source(app, parts, usual, name),
             None => usual,
         };
+        if let Some(file) = parts.headers.get("x-vigil-file")
+            && usual.labels.iter().all(|(name, _)| name != FILE_PATH)
+        {
+            usual.labels.push((FILE_PATH.to_owned(), String::from_utf8_lossy(file.as_bytes()).into_owned()));
+        }
         let decoder_config = DecoderConfig {
             format: format(&mut params, &parts.headers)?.unwrap_or(usual.format),
             time_field: named(&mut params, "time_field")?.or(usual.time_field),

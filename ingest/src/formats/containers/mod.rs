@@ -1,8 +1,8 @@
 //! Parses container logs in Docker's `json-file` and Kubernetes' CRI formats.
 //!
 //! Both split a long line into parts. These are rejoined per stream, up to [`JOINED_BYTES_MAX`]; a line ends if its
-//! next part does not arrive within [`PART_SECONDS`]. Lines are then joined according to the source's `multiline`. The
-//! event has the time and members of its first part.
+//! next part does not arrive within [`PART_SECONDS`]. Lines are then joined according to the source's `multiline`, or
+//! else if they are indented or belong to a stack trace. The event has the time and members of its first part.
 //!
 //! `stream` is `stdout` or `stderr`. A line that is a JSON object yields its members as fields, as in NDJSON; if it has
 //! its own `stream`, the container's becomes `stream_`. Any other line is the `message`. The event time is the
@@ -22,7 +22,7 @@ use crate::draft::{Draft, Mismatch};
 use crate::event::{MESSAGE, PARSE_ERROR};
 use crate::join::Joiner;
 use crate::limits::{CONTAINER_STREAMS_MAX, JOINED_BYTES_MAX, MULTILINE_LINES_MAX, PART_SECONDS};
-use crate::multiline::Multiline;
+use crate::multiline::{Multiline, Rule};
 use crate::split::Line;
 use crate::text::INVALID_UTF8;
 use crate::{DecoderConfig, Format, Refusal};
@@ -101,7 +101,9 @@ struct PartialLine {
 struct Stream {
     name: String,
     begun: Option<PartialLine>,
-    joiner: Option<Joiner>,
+    joiner: Joiner,
+    /// Whether the rule for joining comes from the settings.
+    is_configured: bool,
     /// Lines of this stream so far, used as the joiner's line numbers.
     lines: u64,
     /// The metadata of the first line in the joiner, and the line numbers of all joined parts.
@@ -131,8 +133,13 @@ impl Framing for Containers {
 
     fn idle(&mut self, sink: &mut Sink<'_>) {
         let now = sink.now;
-        let given_up = self.streams.open.iter_mut().filter(|stream| !stream.awaits_part(now));
-        given_up.for_each(|stream| stream.flush(sink));
+        for stream in &mut self.streams.open {
+            if !stream.awaits_part(now) {
+                stream.flush(sink);
+            } else if !stream.may_be_continued() {
+                stream.flush_joined(sink);
+            }
+        }
     }
 
     fn held(&self, lines: &mut Vec<u64>) {
@@ -162,12 +169,7 @@ impl Streams {
     }
 
     fn part(&mut self, number: u64, part: Part<'_>, sink: &mut Sink<'_>) {
-        let joins = self.multiline.is_some();
         let at = self.open.iter().position(|stream| stream.name == part.stream);
-        let begun = at.is_some_and(|at| self.open[at].begun.is_some());
-        if !(joins || begun || part.goes_on) {
-            return sink.event_or_text(number, |draft, why| put(draft, &part.stream, &part.head, &part.text, why));
-        }
         let at = at.unwrap_or_else(|| self.open(&part.stream, sink));
         self.open[at].part(number, part, sink);
     }
@@ -177,11 +179,12 @@ impl Streams {
         if self.open.len() == CONTAINER_STREAMS_MAX {
             self.open.remove(0).flush(sink);
         }
-        let joiner = self.multiline.clone().map(Joiner::new);
+        let usual = || Multiline::usual(Rule::Indent, Format::Log);
         self.open.push(Stream {
             name: name.to_owned(),
             begun: None,
-            joiner,
+            joiner: Joiner::new(self.multiline.clone().unwrap_or_else(usual)),
+            is_configured: self.multiline.is_some(),
             lines: 0,
             first: Head::default(),
             joined: Vec::new(),
@@ -202,9 +205,14 @@ impl Stream {
         self.begun.as_ref().is_some_and(|begun| waited(begun) < PART_SECONDS * 1_000_000_000)
     }
 
+    /// Whether the line that has begun may belong to the pending event.
+    fn may_be_continued(&self) -> bool {
+        self.is_configured || self.begun.as_ref().is_some_and(|begun| begun.text.starts_with([' ', '\t']))
+    }
+
     fn held(&self, lines: &mut Vec<u64>) {
         lines.extend(self.begun.iter().flat_map(|begun| &begun.numbers));
-        if self.joiner.as_ref().is_some_and(|joiner| !joiner.is_empty()) {
+        if !self.joiner.is_empty() {
             lines.extend(&self.joined);
         }
     }
@@ -233,10 +241,12 @@ impl Stream {
 
     /// Handles a complete line made of the parts with these numbers.
     fn line(&mut self, numbers: Vec<u64>, head: Head, text: &str, sink: &mut Sink<'_>) {
+        // Text below an object would keep it from being read as one, so only a setting joins them.
+        if !self.is_configured && is_object(text) {
+            self.flush_joined(sink);
+            return sink.event_or_text(numbers[0], |draft, why| put(draft, &self.name, &head, text, why));
+        }
         let Stream { name, joiner, lines, first, joined, .. } = self;
-        let Some(joiner) = joiner else {
-            return sink.event_or_text(numbers[0], |draft, why| put(draft, name, &head, text, why));
-        };
         *lines += 1;
         // Empty lines count, as in any file. The joiner restores them between joined lines.
         if text.is_empty() {
@@ -263,8 +273,12 @@ impl Stream {
         if let Some(begun) = self.begun.take() {
             self.line(begun.numbers, begun.head, &begun.text, sink);
         }
+        self.flush_joined(sink);
+    }
+
+    fn flush_joined(&mut self, sink: &mut Sink<'_>) {
         let Stream { name, joiner, first, joined, .. } = self;
-        joiner.iter_mut().for_each(|joiner| joiner.flush(|_, text| put_joined(name, joined[0], first, text, sink)));
+        joiner.flush(|_, text| put_joined(name, joined[0], first, text, sink));
     }
 }
 

@@ -1,4 +1,4 @@
-//! Learns of new files from inotify, so that one which exists only briefly is opened in time.
+//! Learns from inotify of new files, and of writes to closed ones, so that they are opened before they are deleted.
 //!
 //! Where inotify is unavailable or silent, as on network file systems, the regular scans find the files.
 
@@ -10,21 +10,47 @@ use std::path::{Path, PathBuf};
 
 use rustix::fs::inotify::{self, CreateFlags, ReadFlags, WatchFlags};
 
-use super::find;
+use super::find::{FoundFile, Globs};
+use super::mark::{FileId, written};
+use crate::limits::FILES_KNOWN_MAX;
 
 const CHANGES: WatchFlags =
     WatchFlags::CREATE.union(WatchFlags::MOVE).union(WatchFlags::DELETE).union(WatchFlags::ONLYDIR);
-/// Maximum number of watched directories, of new files that are still empty, and of notices taken at once.
-const TRACKED_MAX: usize = 4096;
+/// A busy file causes only one notice.
+const FIRST_WRITE: WatchFlags = WatchFlags::MODIFY.union(WatchFlags::ONESHOT);
+/// Maximum number of watched directories. A pod's log has two.
+const DIRECTORIES_MAX: usize = 2 * FILES_KNOWN_MAX;
+/// Maximum number of notices taken at once, and of paths that wait to be opened.
+const NOTICES_MAX: usize = 4096;
 
 /// The watches of one source.
 pub(super) struct Arrivals {
     inotify: Option<OwnedFd>,
     /// By the descriptor of their watch.
     directories: BTreeMap<i32, PathBuf>,
-    /// New files that no scan has found with content yet.
+    /// Closed files by the descriptor of their watch, and the reverse. A write removes the entries.
+    sleepers: BTreeMap<i32, (FileId, String)>,
+    untouched: BTreeMap<FileId, i32>,
+    /// New files and directories that have not been opened yet.
     unopened: BTreeSet<String>,
-    has_new_directory: bool,
+}
+
+/// What the notices have told.
+#[derive(Default)]
+pub(super) struct News {
+    /// Closed files that were written to.
+    pub(super) woken: Vec<String>,
+    /// New files and directories that left before they were opened.
+    pub(super) missed: Vec<String>,
+    pub(super) calls_for_scan: bool,
+}
+
+struct Notice {
+    watch: i32,
+    flags: ReadFlags,
+    /// The same for both halves of a renaming.
+    cookie: u32,
+    path: Option<String>,
 }
 
 impl Arrivals {
@@ -34,58 +60,156 @@ impl Arrivals {
                 |error| tracing::warn!(%error, "no inotify: a file that exists under two seconds may be missed"),
             )
             .ok();
-        Arrivals { inotify, directories: BTreeMap::new(), unopened: BTreeSet::new(), has_new_directory: false }
+        Arrivals {
+            inotify,
+            directories: BTreeMap::new(),
+            sleepers: BTreeMap::new(),
+            untouched: BTreeMap::new(),
+            unopened: BTreeSet::new(),
+        }
     }
 
     /// Watches the directories in which the globs may come to match. Call it right before a scan.
-    pub(super) fn watch(&mut self, globs: &[String]) {
-        let Some(inotify) = &self.inotify else { return };
-        let wanted: BTreeSet<PathBuf> =
-            globs.iter().flat_map(|glob| find::directories(glob)).take(TRACKED_MAX).collect();
-        let watch =
-            |path: PathBuf| Some((inotify::add_watch(inotify, Path::new(".").join(&path), CHANGES).ok()?, path));
-        let earlier = std::mem::replace(&mut self.directories, wanted.into_iter().filter_map(watch).collect());
+    pub(super) fn watch(&mut self, globs: &Globs) {
+        let earlier = std::mem::take(&mut self.directories);
+        globs.directories().into_iter().for_each(|path| self.watch_directory(path));
         for descriptor in earlier.keys().filter(|descriptor| !self.directories.contains_key(descriptor)) {
-            // A deleted directory has lost its watch already.
-            let _ = inotify::remove_watch(inotify, *descriptor);
+            self.remove_watch(*descriptor);
         }
-        self.has_new_directory = false;
-        self.unopened.retain(|path| fs::metadata(path).is_ok_and(|file| file.is_file() && file.len() == 0));
+        self.unopened.clear();
     }
 
-    /// Takes the notices so far. Returns the files that were deleted before they were opened.
-    pub(super) fn take_missed(&mut self, globs: &[String]) -> Vec<String> {
-        let mut missed = Vec::new();
-        for (flags, path) in self.notices() {
-            let appears = flags.intersects(ReadFlags::CREATE | ReadFlags::MOVED_TO);
-            if flags.contains(ReadFlags::ISDIR) {
-                self.has_new_directory |= appears;
-            } else if appears && self.unopened.len() < TRACKED_MAX && find::names(globs, &path) {
-                self.unopened.insert(path);
-            } else if self.unopened.remove(&path) && flags.contains(ReadFlags::DELETE) {
-                missed.push(path);
+    fn watch_directory(&mut self, path: PathBuf) {
+        if self.directories.len() < DIRECTORIES_MAX
+            && let Some(descriptor) = self.add_watch(&path, CHANGES)
+        {
+            self.directories.insert(descriptor, path);
+        }
+    }
+
+    /// Without a watch, as at the system's limit, only the scans find changes.
+    fn add_watch(&self, path: &Path, flags: WatchFlags) -> Option<i32> {
+        inotify::add_watch(self.inotify.as_ref()?, Path::new(".").join(path), flags).ok()
+    }
+
+    fn remove_watch(&self, descriptor: i32) {
+        if let Some(inotify) = &self.inotify {
+            // What was deleted has lost its watch already.
+            let _ = inotify::remove_watch(inotify, descriptor);
+        }
+    }
+
+    /// Watches a closed file that has been read to its end.
+    pub(super) fn watch_file(&mut self, id: FileId, file: &FoundFile) {
+        if self.untouched.contains_key(&id) {
+            return;
+        }
+        let Some(descriptor) = self.add_watch(Path::new(&file.path), FIRST_WRITE) else { return };
+        let state = fs::metadata(&file.path).map(|now| (FileId::of(&now), now.len(), written(&now)));
+        // The file may have changed between the scan and the watch.
+        if state.is_ok_and(|state| state == (id, file.size, file.written)) {
+            self.sleepers.insert(descriptor, (id, file.path.clone()));
+            self.untouched.insert(id, descriptor);
+        }
+    }
+
+    /// Ends the watches of the other files.
+    pub(super) fn retain_files(&mut self, is_wanted: impl Fn(FileId) -> bool) {
+        let unwanted: Vec<(FileId, i32)> = self.untouched.extract_if(.., |id, _| !is_wanted(*id)).collect();
+        for (_, descriptor) in unwanted {
+            self.sleepers.remove(&descriptor);
+            self.remove_watch(descriptor);
+        }
+    }
+
+    /// Returns whether it is certain that nothing was written to the file since it was watched.
+    pub(super) fn is_untouched(&self, id: FileId) -> bool {
+        self.untouched.contains_key(&id)
+    }
+
+    /// Offers each new file to `open`, which returns whether it has dealt with it.
+    pub(super) fn offer_new_files(&mut self, mut open: impl FnMut(&str) -> bool) {
+        self.unopened.retain(|path| !open(path));
+    }
+
+    /// Takes the notices so far.
+    pub(super) fn take_news(&mut self, globs: &Globs) -> News {
+        let notices = self.notices();
+        let arrived = notices.iter().filter(|notice| notice.flags.contains(ReadFlags::MOVED_TO));
+        let renamings: BTreeSet<u32> = arrived.map(|notice| notice.cookie).collect();
+        let mut news = News::default();
+        let mut new_directories = BTreeSet::new();
+        for Notice { watch, flags, cookie, path } in notices {
+            if flags.contains(ReadFlags::QUEUE_OVERFLOW) {
+                self.retain_files(|_| false);
+                news.calls_for_scan = true;
+            }
+            let Some(path) = path else {
+                self.take_notice_of_file(watch, flags, &mut news);
+                continue;
+            };
+            let is_directory = flags.contains(ReadFlags::ISDIR);
+            let is_wanted = if is_directory { globs.may_match_below(&path) } else { globs.match_file(&path) };
+            if !is_wanted {
+                continue;
+            }
+            news.calls_for_scan = true;
+            if flags.intersects(ReadFlags::CREATE | ReadFlags::MOVED_TO) {
+                new_directories.extend(is_directory.then(|| path.clone()));
+                self.add_unopened(path);
+            } else if self.unopened.remove(&path) && !renamings.contains(&cookie) {
+                news.missed.push(path);
             }
         }
-        missed
+        new_directories.iter().for_each(|directory| self.enter(directory, globs));
+        news
     }
 
-    /// Returns whether a scan would find something new.
-    pub(super) fn call_for_scan(&self) -> bool {
-        self.has_new_directory || self.unopened.iter().any(|path| fs::metadata(path).is_ok_and(|file| file.len() > 0))
+    fn take_notice_of_file(&mut self, watch: i32, flags: ReadFlags, news: &mut News) {
+        if flags.contains(ReadFlags::MODIFY)
+            && let Some((id, path)) = self.sleepers.remove(&watch)
+        {
+            self.untouched.remove(&id);
+            news.woken.push(path);
+            news.calls_for_scan = true;
+        }
     }
 
-    fn notices(&self) -> Vec<(ReadFlags, String)> {
+    fn add_unopened(&mut self, path: String) {
+        if self.unopened.len() < NOTICES_MAX {
+            self.unopened.insert(path);
+        }
+    }
+
+    /// Watches a new directory, and takes note of what was put there before the watch.
+    fn enter(&mut self, directory: &str, globs: &Globs) {
+        self.watch_directory(directory.into());
+        // If it is gone, a notice follows. A scan reports any other error.
+        let Ok(entries) = fs::read_dir(directory) else { return };
+        self.unopened.remove(directory);
+        for entry in entries.flatten() {
+            let path = entry.path().to_string_lossy().into_owned();
+            let is_directory = entry.file_type().is_ok_and(|kind| kind.is_dir());
+            if is_directory && globs.may_match_below(&path) {
+                self.enter(&path, globs);
+            } else if globs.match_file(&path) {
+                self.add_unopened(path);
+            }
+        }
+    }
+
+    fn notices(&self) -> Vec<Notice> {
         let Some(inotify) = &self.inotify else { return Vec::new() };
         let mut buffer = [MaybeUninit::uninit(); 4096];
         let mut reader = inotify::Reader::new(inotify, &mut buffer);
         let mut notices = Vec::new();
-        while (notices.len() < TRACKED_MAX || !reader.is_buffer_empty())
+        while (notices.len() < NOTICES_MAX || !reader.is_buffer_empty())
             && let Ok(notice) = reader.next()
         {
-            if let Some((directory, name)) = self.directories.get(&notice.wd()).zip(notice.file_name()) {
-                let path = directory.join(&*name.to_string_lossy());
-                notices.push((notice.events(), path.to_string_lossy().into_owned()));
-            }
+            let place = self.directories.get(&notice.wd()).zip(notice.file_name());
+            let path = place.map(|(directory, name)| directory.join(&*name.to_string_lossy()));
+            let path = path.map(|path| path.to_string_lossy().into_owned());
+            notices.push(Notice { watch: notice.wd(), flags: notice.events(), cookie: notice.cookie(), path });
         }
         notices
     }

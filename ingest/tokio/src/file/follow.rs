@@ -2,12 +2,13 @@
 
 use std::fs::{self, File};
 use std::io;
+use std::os::unix::fs::MetadataExt;
 use std::time::{Duration, Instant};
 
 use vigil_ingest::{Format, Utf16};
 
-use super::input::{Input, Next};
-use super::mark::{FileId, Mark, Print, bytes, written};
+use super::input::{Content, Input, Next};
+use super::mark::{FileId, HEAD_BYTES, Mark, Print, Stage, written};
 use super::open::Start;
 use super::origin::Origin;
 use super::positions::Positions;
@@ -54,6 +55,8 @@ pub(super) struct Follow {
     origin: Origin,
     file: File,
     input: Input,
+    /// The start of its text. It is kept here because it must be known after a truncation.
+    head: Vec<u8>,
     prefix: Prefix,
     reading: Reading,
     /// Lines of incomplete events from an earlier read that have yet to be read again.
@@ -62,6 +65,8 @@ pub(super) struct Follow {
     kept: Option<(u64, Vec<Span>)>,
     opened: Instant,
     last_read: Instant,
+    /// The modification time at that read, in nanoseconds since 1970.
+    written_at_read: i64,
     /// The last two lengths at which the file has rested.
     rests: [u64; 2],
     /// The length at which an unfinished line was last reported.
@@ -70,6 +75,8 @@ pub(super) struct Follow {
     ask: Option<Instant>,
     /// The globs match it.
     pub(super) found: bool,
+    /// When a scan first missed it, or else the time of the last scan.
+    pub(super) found_until: Instant,
     /// It was opened by the current scan and may continue an event from an earlier file.
     pub(super) is_new: bool,
     /// All of its content has been read.
@@ -91,19 +98,21 @@ pub(super) struct Follow {
 impl Follow {
     /// Starts reading a file at the position given by `start`.
     pub(super) fn new(start: Start, path: &str, job: &Job, gather: &mut Batcher) -> io::Result<Follow> {
-        let Start { file, id, at, again, log, known, .. } = start;
-        let input = Input::open(&file, path, at)?;
+        let Start { file, id, packed, at, again, log } = start;
+        let content = Content { file: &file, packed };
+        let input = Input::open(content, at)?;
+        let head = content.first_bytes(HEAD_BYTES)?;
         let origin = Origin::new(path, &log, job);
         let mut reading = Reading::new(origin.decoder_config(job), at);
-        if at > 0 && !reading.continue_table(origin.decoder_config(job), &table_head(&file, path, at)?, gather) {
+        if at > 0 && !reading.continue_table(origin.decoder_config(job), &table_head(content, at)?, gather) {
             if at % 2 == 0
-                && let Some(utf16) = Utf16::of(&bytes(&file, 0, 4)?)
+                && let Some(utf16) = Utf16::of(&head[..head.len().min(4)])
             {
                 // The encoding may be undetectable mid-file. Two byte order marks are enough to detect it and produce
                 // no text.
                 reading.prepare(&utf16.bytes(0xfeff).repeat(2), gather);
             }
-            reading.prepare(&preamble(&file, job.source().decoder_config.format)?, gather);
+            reading.prepare(&preamble(content, job.source().decoder_config.format)?, gather);
         }
         let last_read = gather.clock();
         Ok(Follow {
@@ -113,16 +122,19 @@ impl Follow {
             origin,
             file,
             input,
+            head,
             prefix: Prefix::default(),
             reading,
-            kept: known.then(|| (at, again.clone())),
+            kept: None,
             again,
             opened: last_read,
             last_read,
+            written_at_read: 0,
             rests: [at; 2],
             noted_rest: None,
             ask: Some(last_read + continuation()),
             found: true,
+            found_until: last_read,
             is_new: true,
             at_end: false,
             is_awaited: false,
@@ -142,7 +154,8 @@ impl Follow {
             return Ok(None);
         }
         let follow = Follow::new(Start::after(mark, self.file), &self.path, job, gather)?;
-        Ok(Some(Follow { found: self.found, is_new: false, before: self.before, ..follow }))
+        let kept = Some((mark.at, mark.waiting.clone()));
+        Ok(Some(Follow { kept, found: self.found, is_new: false, before: self.before, ..follow }))
     }
 
     /// Applies the latest details of the file's pod. Returns `false` while the file should wait for them.
@@ -174,16 +187,16 @@ impl Follow {
                 return Ok(false);
             }
         }
-        // One span at a time, so that after an error the next step reads the remaining ones.
-        while let Some((from, to)) = self.again.first().copied() {
-            let lines = bytes(&self.file, from, (to - from) as usize)?;
-            self.reading.read_again(from, &lines, gather);
-            self.again.remove(0);
+        if self.has_lost_head()? || !self.again.is_empty() && !self.read_again(gather)? {
+            self.truncated = true;
+            return Ok(false);
         }
         match self.input.next(&self.file, self.reading.fed(), self.reading.is_text(), self.reading.is_utf16())? {
             Next::Bytes(bytes) => {
                 self.last_read = gather.clock();
                 self.ask = Some(self.last_read + continuation());
+                self.written_at_read = self.written();
+                self.extend_head(&bytes);
                 self.reading.feed(&bytes, gather, job.counts());
                 return Ok(true);
             }
@@ -202,6 +215,37 @@ impl Follow {
             Next::Truncated => self.truncated = true,
         }
         Ok(false)
+    }
+
+    /// Feeds the lines that were pending when an earlier reader stopped. Returns `false` if they are gone.
+    fn read_again(&mut self, gather: &mut Batcher) -> io::Result<bool> {
+        let read = |(from, to): &Span| self.content().bytes(*from, (to - from) as usize);
+        let spans = self.again.iter().map(read).collect::<io::Result<Vec<_>>>()?;
+        if !self.input.is_there(&self.file, self.reading.fed())? {
+            return Ok(false);
+        }
+        for ((from, _), lines) in self.again.drain(..).zip(spans) {
+            self.reading.read_again(from, &lines, gather);
+        }
+        Ok(true)
+    }
+
+    /// Puts `bytes`, which follow those read so far, into the head as far as they belong there.
+    fn extend_head(&mut self, bytes: &[u8]) {
+        if self.reading.fed() <= self.head.len() as u64 {
+            self.head.truncate(self.reading.fed() as usize);
+            self.head.extend(bytes.iter().take(HEAD_BYTES - self.head.len()));
+        }
+    }
+
+    /// Returns whether the file got other text between its opening and its first read.
+    fn has_lost_head(&self) -> io::Result<bool> {
+        let is_unread = self.reading.fed() == 0 && !self.head.is_empty() && self.has_prefix();
+        Ok(is_unread && self.content().first_bytes(self.head.len())? != self.head)
+    }
+
+    pub(super) fn content(&self) -> Content<'_> {
+        Content { file: &self.file, packed: self.input.is_packed() }
     }
 
     /// Binary formats update their headers in place.
@@ -232,7 +276,7 @@ impl Follow {
         if self.reading.is_whole() && now - self.last_read >= WHOLE_AFTER {
             self.finish(job, gather);
             // If the file cannot be read, the next read reports it.
-            if let Ok(head) = table_head(&self.file, &self.path, self.reading.fed()) {
+            if let Ok(head) = table_head(self.content(), self.reading.fed()) {
                 self.reading.continue_table(self.origin.decoder_config(job), &head, gather);
             }
         }
@@ -247,6 +291,12 @@ impl Follow {
     /// Returns whether another, non-empty file now has its name.
     pub(super) fn is_replaced(&self) -> bool {
         fs::metadata(&self.log).is_ok_and(|now| FileId::of(&now) != self.id && now.len() > 0)
+    }
+
+    /// Returns whether it has been read to its end, and its writer has left it.
+    pub(super) fn is_complete(&self) -> bool {
+        let is_deleted = || self.file.metadata().is_ok_and(|metadata| metadata.nlink() == 0);
+        self.at_end && !self.input.is_changed(&self.file) && (is_deleted() || self.is_replaced())
     }
 
     /// Ends the input and emits any incomplete event.
@@ -279,8 +329,19 @@ impl Follow {
 
     /// Records how far the file was read before it was truncated, so that a copy is read from there.
     pub(super) fn note_truncated(&self, positions: &mut Positions) {
+        if let Some(mark) = positions.get(self.id) {
+            positions.put(Mark {
+                at: self.reading.fed(),
+                head: Print::of(&self.head),
+                opening: Print::of_first_line(&self.head),
+                tail: Print::of(self.input.recent()),
+                written: mark.written.max(self.written_at_read),
+                // The other pending lines move with the decoder state.
+                waiting: self.again.clone(),
+                ..mark.clone()
+            });
+        }
         positions.truncated(self.id);
-        positions.truncated_after(self.id, self.reading.fed(), Print::of(self.input.recent()));
     }
 
     /// Resumes where `truncated` was read to, since this file is its copy.
@@ -294,7 +355,8 @@ impl Follow {
         let fresh = Reading::new(self.origin.decoder_config(job), 0);
         let before = std::mem::replace(&mut self.reading, fresh);
         self.take_over(before, job, now);
-        self.input = Input::open(&self.file, &self.path, 0)?;
+        self.input = Input::open(self.content(), 0)?;
+        self.head.clear();
         self.kept = None;
         self.truncated = false;
         self.orphan = true;
@@ -398,19 +460,27 @@ impl Follow {
     pub(super) fn keep(&mut self, now: i64, positions: &mut Positions) -> io::Result<()> {
         let (at, mut waiting) = self.reading.place();
         waiting.extend(&self.again);
-        let done_before = positions.get(self.id).is_some_and(|mark| mark.done);
-        let same = self.kept.as_ref().is_some_and(|kept| kept.0 == at && kept.1 == waiting);
-        if self.truncated || same && done_before == self.done {
+        let earlier = positions.get(self.id);
+        let is_same_place = self.kept.as_ref().is_some_and(|kept| kept.0 == at && kept.1 == waiting);
+        // Reserved room at the end of a file is no text.
+        let size = self.at_end.then(|| self.reading.fed());
+        let is_same_end = |mark: &Mark| mark.done == self.done && size.is_none_or(|size| size == mark.size);
+        if self.truncated || is_same_place && earlier.is_some_and(is_same_end) {
             return Ok(());
         }
-        let mark = Mark::of(&self.file, self.id, self.log.clone(), at, self.input.is_packed(), now)?;
+        // The head is read anew, since binary formats update theirs in place.
+        let head = if self.input.is_packed() { self.head.clone() } else { self.content().first_bytes(HEAD_BYTES)? };
+        let mark = Mark::of(self.content(), &head, self.log.clone(), at, now)?;
+        let stage = earlier.map_or(Stage::Live, |earlier| earlier.stage);
         let prefix = self.has_prefix().then(|| self.prefix.up_to(&self.file, at)).transpose()?;
         // If the file was truncated meanwhile, this mark is meaningless, and the previous one identifies its copy.
         if !self.input.is_there(&self.file, self.reading.fed())? {
+            self.truncated = true;
             return Ok(());
         }
+        self.head = head;
         self.kept = Some((at, waiting.clone()));
-        positions.put(Mark { done: self.done, waiting, prefix, ..mark });
+        positions.put(Mark { done: self.done, waiting, prefix, size: size.unwrap_or(mark.size), stage, ..mark });
         Ok(())
     }
 }
@@ -420,17 +490,17 @@ fn continuation() -> Duration {
 }
 
 /// Returns the first bytes before `at`, from which the columns of a table are learned again.
-fn table_head(file: &File, path: &str, at: u64) -> io::Result<Vec<u8>> {
-    super::input::first_bytes(file, path, at.min(TABLE_HEAD_BYTES) as usize)
+fn table_head(content: Content<'_>, at: u64) -> io::Result<Vec<u8>> {
+    content.first_bytes(at.min(TABLE_HEAD_BYTES) as usize)
 }
 
 /// Returns the header lines that define how the other lines are parsed.
-fn preamble(file: &File, format: Format) -> io::Result<Vec<u8>> {
+fn preamble(content: Content<'_>, format: Format) -> io::Result<Vec<u8>> {
     // With format detection, these lines identify the file as W3C again.
     if !matches!(format, Format::W3c | Format::Detect) {
         return Ok(Vec::new());
     }
-    let head = bytes(file, 0, PREAMBLE_BYTES)?;
+    let head = content.first_bytes(PREAMBLE_BYTES)?;
     let lines = head.split_inclusive(|byte| *byte == b'\n');
     Ok(lines.take_while(|line| line.starts_with(b"#") && line.ends_with(b"\n")).flatten().copied().collect())
 }

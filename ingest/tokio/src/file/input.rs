@@ -1,13 +1,15 @@
 //! Reads a file's bytes, either as it grows or by decompressing it.
 
 use std::fs::File;
-use std::io::{self, BufReader, Read};
+use std::io::{self, Read};
 use std::time::SystemTime;
 
 use rustix::fs::SeekFrom;
 use vigil_ingest::{Utf16, without_leading_nuls};
 
-use super::mark::{HEAD_BYTES, Mark, TAIL_BYTES, bytes, tail};
+use super::mark::{Mark, TAIL_BYTES, bytes, tail};
+use super::prefix::Prefix;
+use crate::compression::{decompressed, is_compressed};
 use crate::limits::FILE_CHUNK_BYTES;
 
 /// How a file is read.
@@ -39,18 +41,18 @@ pub(super) enum Next {
     Truncated,
 }
 
-/// Returns whether the path has the extension of a compressed file.
-pub(super) fn is_packed(path: &str) -> bool {
-    path.ends_with(".gz") || path.ends_with(".zst")
+/// Returns whether the file is compressed.
+pub(super) fn is_packed(file: &File) -> io::Result<bool> {
+    is_compressed(FromStart { file: file.try_clone()?, at: 0 })
 }
 
 impl Input {
     /// Opens a file at `at`.
-    pub(super) fn open(file: &File, path: &str, at: u64) -> io::Result<Input> {
-        if !is_packed(path) {
-            return Ok(Input::Plain { recent: tail(file, at)?, written: None, blank: 0 });
+    pub(super) fn open(content: Content<'_>, at: u64) -> io::Result<Input> {
+        if !content.packed {
+            return Ok(Input::Plain { recent: tail(content.file, at)?, written: None, blank: 0 });
         }
-        let mut reader = unpacked(file, path)?;
+        let mut reader = content.unpacked()?;
         let skipped = io::copy(&mut reader.by_ref().take(at), &mut io::sink())?;
         if skipped < at {
             return Err(io::Error::other("it is shorter than what was read of it"));
@@ -169,21 +171,6 @@ fn gap(file: &File, from: u64, size: u64, recent: &mut Vec<u8>, blank: &mut u64)
     Ok(Next::Nothing)
 }
 
-/// Returns the first bytes, decompressed if the name indicates compression.
-pub(super) fn head(file: &File, path: &str) -> io::Result<Vec<u8>> {
-    first_bytes(file, path, HEAD_BYTES)
-}
-
-/// Like [`head`], for up to `length` bytes.
-pub(super) fn first_bytes(file: &File, path: &str, length: usize) -> io::Result<Vec<u8>> {
-    if !is_packed(path) {
-        return bytes(file, 0, length);
-    }
-    let mut head = Vec::new();
-    unpacked(file, path)?.take(length as u64).read_to_end(&mut head)?;
-    Ok(head)
-}
-
 /// How a file compares with another one that has the same start.
 pub(super) enum Likeness {
     /// It contains everything that was read from the other file.
@@ -193,40 +180,65 @@ pub(super) enum Likeness {
     Different,
 }
 
-/// Compares the file, decompressed if necessary, with what was read from another one.
-pub(super) fn compare(file: &File, path: &str, mark: &Mark) -> io::Result<Likeness> {
-    let from = mark.at - mark.tail.length as u64;
-    let tail = if is_packed(path) {
-        let mut reader = unpacked(file, path)?;
-        io::copy(&mut reader.by_ref().take(from), &mut io::sink())?;
-        let mut tail = Vec::new();
-        reader.take(mark.tail.length as u64).read_to_end(&mut tail)?;
-        tail
-    } else {
-        bytes(file, from, mark.tail.length)?
-    };
-    if tail.len() < mark.tail.length {
-        return Ok(Likeness::Shorter);
+/// The text of a file, whether or not it is compressed.
+#[derive(Clone, Copy)]
+pub(super) struct Content<'f> {
+    pub(super) file: &'f File,
+    pub(super) packed: bool,
+}
+
+impl Content<'_> {
+    /// Returns `length` bytes at `at`, or fewer at the end.
+    pub(super) fn bytes(self, at: u64, length: usize) -> io::Result<Vec<u8>> {
+        if !self.packed {
+            return bytes(self.file, at, length);
+        }
+        let mut reader = self.unpacked()?;
+        io::copy(&mut reader.by_ref().take(at), &mut io::sink())?;
+        let mut bytes = Vec::new();
+        reader.take(length as u64).read_to_end(&mut bytes)?;
+        Ok(bytes)
     }
-    let start = mark.prefix.as_ref().unwrap_or(&mark.head);
-    let is_copy = mark.tail.is_of(&tail) && start.is_of(&first_bytes(file, path, start.length)?);
-    Ok(if is_copy { Likeness::Copy } else { Likeness::Different })
-}
 
-/// Returns a decompressing reader from the start of the file. Each reader has its own position.
-fn unpacked(file: &File, path: &str) -> io::Result<Box<dyn Read + Send>> {
-    let start = BufReader::new(FromStart { file: file.try_clone()?, at: 0 });
-    Ok(if path.ends_with(".gz") {
-        Box::new(flate2::bufread::MultiGzDecoder::new(start))
-    } else {
-        let mut decoder = zstd::stream::read::Decoder::with_buffer(start)?;
-        decoder.window_log_max(PACKED_WINDOW_LOG_MAX)?;
-        Box::new(decoder)
-    })
-}
+    pub(super) fn first_bytes(self, length: usize) -> io::Result<Vec<u8>> {
+        self.bytes(0, length)
+    }
 
-/// Log2 of the maximum zstd window: 128 MiB, the same as in the `zstd` tool.
-const PACKED_WINDOW_LOG_MAX: u32 = 27;
+    /// Compares it with what was read from another file.
+    pub(super) fn compare(self, mark: &Mark) -> io::Result<Likeness> {
+        let tail = self.bytes(mark.at - mark.tail.length as u64, mark.tail.length)?;
+        if tail.len() < mark.tail.length {
+            return Ok(Likeness::Shorter);
+        }
+        let start = mark.prefix.as_ref().unwrap_or(&mark.head);
+        let is_copy = mark.tail.is_of(&tail) && start.is_of(&self.first_bytes(start.length)?);
+        Ok(if is_copy { Likeness::Copy } else { Likeness::Different })
+    }
+
+    /// Returns whether an uncompressed file begins with all of it.
+    pub(super) fn is_start_of(self, other: &File) -> io::Result<bool> {
+        if !self.packed {
+            let size = self.file.metadata()?.len();
+            let start = |file| Prefix::default().up_to(file, size);
+            return Ok(tail(self.file, size)? == tail(other, size)? && start(self.file)? == start(other)?);
+        }
+        let mut input = Input::open(self, 0)?;
+        let mut at = 0;
+        while let Next::Bytes(chunk) = input.next(self.file, at, false, false)? {
+            if bytes(other, at, chunk.len())? != chunk {
+                return Ok(false);
+            }
+            at += chunk.len() as u64;
+        }
+        // An empty file is a copy of none.
+        Ok(at > 0)
+    }
+
+    /// Returns a decompressing reader from the start of the file. Each reader has its own position.
+    fn unpacked(self) -> io::Result<Box<dyn Read + Send>> {
+        decompressed(FromStart { file: self.file.try_clone()?, at: 0 })
+    }
+}
 
 /// Reads a file with its own offset.
 struct FromStart {

@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::ops::Bound;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
 use super::find::FoundFile;
-use super::{input, names};
+use super::names;
 
 /// All logs, by the path under which the globs found them.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -22,6 +23,9 @@ struct Log {
     name: String,
     /// Rotated files last modified before this time (nanoseconds since 1970) are not read.
     since: i64,
+    /// The other directory in which its rotated files were found.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    olddir: Option<String>,
 }
 
 /// The logs of one directory, each with its path as found. There may be thousands, and as many rotated files.
@@ -40,7 +44,8 @@ impl Logs {
         let real = real.as_deref().unwrap_or(path);
         let directory = Path::new(real).parent().and_then(Path::to_str).unwrap_or_default().to_owned();
         let since = self.0.get(path).map_or(now, |log| log.since);
-        let log = Log { directory, name: names::file_name(real).to_owned(), since };
+        let olddir = self.olddir(path).map(str::to_owned);
+        let log = Log { directory, name: names::file_name(real).to_owned(), since, olddir };
         if self.0.get(path) == Some(&log) {
             return false;
         }
@@ -50,6 +55,42 @@ impl Logs {
 
     pub(super) fn has(&self, path: &str) -> bool {
         self.0.contains_key(path)
+    }
+
+    /// Returns whether `path` is the name of a rotated file of a log next to it.
+    pub(super) fn has_rotated(&self, path: &str) -> bool {
+        // A rotated name begins like its log's, up to the first separator.
+        let name = names::file_name(path);
+        let stem = &path[..path.len() - name.len() + names::words_of(name).next().unwrap_or_default().len()];
+        let alike = self.0.range::<str, _>((Bound::Included(stem), Bound::Unbounded)).map(|(log, _)| log);
+        let mut alike = alike.take_while(|log| log.starts_with(stem));
+        alike.any(|log| !log[stem.len()..].contains('/') && names::is_rotated_log(path, names::file_name(log)))
+    }
+
+    /// Returns whether rotation may have given `path` to a file of `log`. Logs in other directories often have the
+    /// same name, as those of pods do.
+    pub(super) fn may_be_rotated(&self, path: &str, log: &str) -> bool {
+        let name = self.place(log).map_or_else(|| names::file_name(log), |(_, name)| name);
+        if names::file_name(path) == name || !names::is_rotated(path, name) {
+            return false;
+        }
+        let namesake = Path::new(path).with_file_name(name);
+        namesake == Path::new(log) || !self.has(&namesake.to_string_lossy())
+    }
+
+    /// Returns the real directory and name of a log.
+    pub(super) fn place(&self, path: &str) -> Option<(&str, &str)> {
+        self.0.get(path).map(|log| (log.directory.as_str(), log.name.as_str()))
+    }
+
+    pub(super) fn olddir(&self, path: &str) -> Option<&str> {
+        self.0.get(path)?.olddir.as_deref()
+    }
+
+    pub(super) fn set_olddir(&mut self, path: &str, directory: &str) {
+        if let Some(log) = self.0.get_mut(path) {
+            log.olddir = Some(directory.to_owned());
+        }
     }
 
     /// Excludes this log's rotated files that were last modified before `time`.
@@ -70,7 +111,9 @@ impl Logs {
     pub(super) fn by_directory(&self) -> BTreeMap<&str, Directory<'_>> {
         let mut directories: BTreeMap<&str, Directory<'_>> = BTreeMap::new();
         for (path, log) in &self.0 {
-            directories.entry(&log.directory).or_default().logs.push((path, log));
+            for directory in std::iter::once(&log.directory).chain(&log.olddir) {
+                directories.entry(directory).or_default().logs.push((path, log));
+            }
         }
         directories.values_mut().for_each(Directory::index);
         directories
@@ -98,7 +141,7 @@ impl<'l> Directory<'l> {
     pub(super) fn may_have(&self, name: &str) -> bool {
         // A compressed file may have a different number than its log.
         let is_of = |(_, log): &(&str, &Log)| names::is_rotated(name, &log.name);
-        self.near(name).any(is_of) || input::is_packed(name) && self.logs.iter().any(is_of)
+        self.near(name).any(is_of) || names::is_packed(name) && self.logs.iter().any(is_of)
     }
 
     /// Returns the log that a file in this directory was rotated from, if the file was modified after following

@@ -9,6 +9,7 @@ use std::os::unix::fs::{FileExt, MetadataExt};
 
 use serde::{Deserialize, Serialize};
 
+use super::input::Content;
 use super::names;
 use super::reading::Span;
 
@@ -69,6 +70,33 @@ pub(super) struct Mark {
     /// Lines before `at` that belong to incomplete events.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) waiting: Vec<Span>,
+    /// Length and hash of its first line, as far as that is in `head`, and decompressed. Version 0.2 recorded neither
+    /// this nor the following fields.
+    #[serde(default)]
+    pub(super) opening: Print,
+    /// How long its text is known to be.
+    #[serde(default)]
+    pub(super) size: u64,
+    /// Its modification time, in nanoseconds since 1970.
+    #[serde(default)]
+    pub(super) written: i64,
+    #[serde(default)]
+    pub(super) stage: Stage,
+}
+
+/// How far the account of a file has come.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Stage {
+    /// An earlier release has read it, and it may be long gone.
+    #[default]
+    Unrecorded,
+    /// It may have lines that the source has not seen.
+    Live,
+    /// Its writer has left it, so its size is final.
+    Rotated,
+    /// It is gone, and was read to its end, continued in a copy, or reported as a gap.
+    Closed,
 }
 
 /// Length and hash of a byte range.
@@ -87,6 +115,16 @@ impl Print {
         Print { length: hasher.count() as usize, hash: hasher.finalize().to_hex()[..32].to_owned() }
     }
 
+    /// Returns the fingerprint of the first line in `head`.
+    pub(super) fn of_first_line(head: &[u8]) -> Print {
+        Print::of(head.split_inclusive(|byte| *byte == b'\n').next().unwrap_or_default())
+    }
+
+    /// Returns whether it covers any bytes, and `head` starts with them.
+    fn is_start_of(&self, head: &[u8]) -> bool {
+        self.length > 0 && head.get(..self.length).is_some_and(|start| self.is_of(start))
+    }
+
     /// Returns whether the file starts with these bytes.
     pub(super) fn begins(&self, file: &File) -> io::Result<bool> {
         Ok(self.is_of(&bytes(file, 0, self.length)?))
@@ -98,19 +136,48 @@ impl Print {
 }
 
 impl Mark {
-    /// Creates a mark for a file whose content before `at` is stored.
-    pub(super) fn of(file: &File, id: FileId, path: String, at: u64, packed: bool, now: i64) -> io::Result<Mark> {
-        let head = Print::of(&bytes(file, 0, HEAD_BYTES)?);
-        let tail = Print::of(&if packed { Vec::new() } else { tail(file, at)? });
-        Ok(Mark { id, path, at, packed, done: false, head, tail, prefix: None, seen: now, waiting: Vec::new() })
+    /// Creates a mark for a file whose content before `at` is stored. `text` is the start of its text.
+    pub(super) fn of(content: Content<'_>, text: &[u8], path: String, at: u64, now: i64) -> io::Result<Mark> {
+        let Content { file, packed } = content;
+        let metadata = file.metadata()?;
+        Ok(Mark {
+            id: FileId::of(&metadata),
+            path,
+            at,
+            packed,
+            done: false,
+            head: Print::of(&if packed { bytes(file, 0, HEAD_BYTES)? } else { text.to_vec() }),
+            tail: Print::of(&if packed { Vec::new() } else { tail(file, at)? }),
+            prefix: None,
+            seen: now,
+            waiting: Vec::new(),
+            opening: Print::of_first_line(text),
+            size: if packed { at } else { metadata.len() },
+            written: written(&metadata),
+            stage: Stage::Live,
+        })
     }
 
     /// Creates a mark that skips the file's existing content.
-    pub(super) fn at_end(file: &File, path: &str, packed: bool, now: i64) -> io::Result<Mark> {
-        let metadata = file.metadata()?;
+    pub(super) fn at_end(content: Content<'_>, path: &str, now: i64) -> io::Result<Mark> {
         // Positions in a compressed file refer to the decompressed data.
-        let at = if packed { 0 } else { metadata.len() };
-        Ok(Mark { done: packed, ..Mark::of(file, FileId::of(&metadata), path.to_owned(), at, packed, now)? })
+        let at = if content.packed { 0 } else { content.file.metadata()?.len() };
+        let text = match content.first_bytes(HEAD_BYTES) {
+            // A file that is still being compressed is skipped, too.
+            Err(_) if content.packed => Vec::new(),
+            text => text?,
+        };
+        Ok(Mark { done: content.packed, ..Mark::of(content, &text, path.to_owned(), at, now)? })
+    }
+
+    /// Returns whether the file was empty, so that only its inode identifies it.
+    pub(super) fn is_empty(&self) -> bool {
+        self.head.length == 0 && self.at == 0
+    }
+
+    /// Returns how many of the bytes that were seen are not stored.
+    pub(super) fn unread_bytes(&self) -> u64 {
+        self.size.saturating_sub(self.at) + self.waiting.iter().map(|(from, to)| to - from).sum::<u64>()
     }
 
     /// Returns whether `file` is the marked file and still has the content that was read.
@@ -126,20 +193,20 @@ impl Mark {
         Ok(self.packed || self.tail.is_of(&bytes(file, self.at - self.tail.length as u64, self.tail.length)?))
     }
 
-    /// Returns whether a file with these first bytes and this path may be a rotation copy.
-    pub(super) fn may_be_of(&self, head: &[u8], path: &str) -> bool {
-        self.begins_like(head) && self.may_be_called(path)
-    }
-
     /// Returns whether the marked file is uncompressed and began like one with these first bytes.
     pub(super) fn begins_like(&self, head: &[u8]) -> bool {
-        !self.packed && head.get(..self.head.length).is_some_and(|head| self.head.is_of(head))
+        !self.packed && self.head.is_start_of(head)
+    }
+
+    /// Returns whether the marked file had the same first line as one with these first bytes.
+    pub(super) fn opens_like(&self, head: &[u8]) -> bool {
+        self.opening.is_start_of(head)
     }
 
     /// Returns whether the content may appear under this path after a rotation. Short content can occur in several
     /// files, so then the names must match.
     pub(super) fn may_be_called(&self, path: &str) -> bool {
-        self.head.length > 0 && (self.is_distinctive() || names::is_rotated(path, &self.path))
+        self.is_distinctive() || names::is_rotated(path, &self.path)
     }
 
     /// Returns whether the content read is long enough to be unique. Head and tail together cover all of any shorter

@@ -6,6 +6,8 @@
 //! preceding events are stored, so a crash may duplicate the last events but loses none. Events that the node refuses
 //! are read again in the same way.
 //!
+//! Each file has an account, which ends as read to its end or as a reported gap.
+//!
 //! A log is followed by name. Earlier files that were rotated before they were seen are recognised by their rotated
 //! names, and are read if they were modified after following started.
 //!
@@ -17,9 +19,12 @@
 //! unterminated last line becomes an event when its file is rotated or removed. Leading NUL bytes are skipped: they
 //! appear after truncation if the writer did not open its log in append mode.
 
+mod accounts;
 mod arrivals;
+mod catch;
 mod find;
 mod follow;
+mod gap;
 mod input;
 mod logs;
 mod mark;
@@ -38,17 +43,20 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use tokio::runtime::Handle;
-use tokio::time::timeout;
+use vigil_ingest::Spec;
 
 use crate::batcher::Batcher;
 use crate::control::Job;
 use crate::error::SourceError;
 use crate::kubernetes::Pods;
+use accounts::Missing;
 use arrivals::Arrivals;
+use catch::Caught;
+use find::Globs;
 use follow::{Follow, Predecessor};
 use mark::FileId;
 use positions::Positions;
-use scan::Seen;
+use scan::{Obstacle, Seen};
 
 /// Interval between checks of open files for new data.
 const POLL: Duration = Duration::from_millis(150);
@@ -56,6 +64,11 @@ const POLL: Duration = Duration::from_millis(150);
 const SCAN: Duration = Duration::from_secs(2);
 /// A new file brings the next scan forward, but scans take at most one part in this many of the time.
 const SCAN_SHARE: u32 = 20;
+/// Without news, they take one part in this many, but are no further apart than `SCAN_MAX`.
+const IDLE_SCAN_SHARE: u32 = 100;
+const SCAN_MAX: Duration = Duration::from_secs(10);
+/// A longer pause between two rounds means that the files were not watched.
+const ROUNDS_APART_MAX: Duration = Duration::from_secs(2);
 /// Idle time after which a file that no longer matches is closed. One that was only renamed is found again when it
 /// grows.
 const GONE_AFTER: Duration = Duration::from_secs(10);
@@ -73,16 +86,17 @@ const REFUSED_FOR: Duration = Duration::from_secs(1);
 const SAVE: Duration = Duration::from_secs(1);
 
 /// Checks that a source can start: validates its globs, creates the state directory and loads the positions.
-pub(crate) fn check(globs: &[String], state: &Path, source: &str) -> Result<(), SourceError> {
-    globs.iter().try_for_each(|glob| find::check(glob))?;
+pub(crate) fn check(spec: &Spec, state: &Path) -> Result<(), SourceError> {
+    Globs::of(spec)?;
     std::fs::create_dir_all(state).map_err(|source| SourceError::State { path: state.to_owned(), source })?;
-    Positions::load(state, source).map(drop)
+    Positions::load(state, &spec.name).map(drop)
 }
 
 /// Reads until stopped. Blocks the calling thread.
 pub(crate) fn listen(state: &Path, open_max: Arc<AtomicUsize>, job: Job) {
-    match Positions::load(state, &job.source().spec.name) {
-        Ok(positions) => Watcher::new(positions, open_max, job).run(),
+    let spec = &job.source().spec;
+    match Globs::of(spec).and_then(|globs| Ok((globs, Positions::load(state, &spec.name)?))) {
+        Ok((globs, positions)) => Watcher::new(globs, positions, open_max, job).run(),
         Err(error) => job.note(&error.to_string()),
     }
 }
@@ -98,9 +112,18 @@ struct Watcher {
     job: Job,
     gather: Batcher,
     runtime: Handle,
+    globs: Globs,
     positions: Positions,
     open: BTreeMap<FileId, Follow>,
     arrivals: Arrivals,
+    caught: BTreeMap<FileId, Caught>,
+    missing: Missing,
+    /// The file system has reported a change since the last scan.
+    wants_scan: bool,
+    /// The last scan has left something for the next one to decide.
+    has_open_questions: bool,
+    /// When the previous round of reading began, and when the current one did.
+    rounds: [Option<Instant>; 2],
     /// The source's share of the file descriptors.
     open_max: Arc<AtomicUsize>,
     /// The first file for which the last scan had no descriptor. The next scan starts with it.
@@ -122,15 +145,20 @@ struct Watcher {
 }
 
 impl Watcher {
-    fn new(positions: Positions, open_max: Arc<AtomicUsize>, job: Job) -> Watcher {
-        let spec = &job.source().spec;
-        let from_end = spec.from_end && !positions.knows(&spec.paths);
+    fn new(globs: Globs, positions: Positions, open_max: Arc<AtomicUsize>, job: Job) -> Watcher {
+        let from_end = job.source().spec.from_end && !positions.knows(&globs);
         Watcher {
             gather: Batcher::new(&job),
             runtime: Handle::current(),
+            globs,
             positions,
             open: BTreeMap::new(),
             arrivals: Arrivals::new(),
+            caught: BTreeMap::new(),
+            missing: Missing::new(),
+            wants_scan: false,
+            has_open_questions: false,
+            rounds: [None; 2],
             open_max,
             next_to_open: None,
             problems: Vec::new(),
@@ -154,39 +182,68 @@ impl Watcher {
             if has_new_settings {
                 self.open.values_mut().for_each(|follow| follow.follow(&self.job, &mut self.gather));
             }
+            self.rounds = [self.rounds[1], Some(self.now())];
             let busy = self.read();
             if !self.keep() {
                 break;
             }
+            self.close();
             self.hand_over();
-            self.report_missed_files();
-            let is_due = scan <= self.now() || early_scan <= self.now() && self.arrivals.call_for_scan();
+            self.take_news();
+            let is_due = scan <= self.now() || early_scan <= self.now() && self.wants_scan;
             // A copy is recognised by the content that its original lost, so truncation must be noticed first.
             if is_due || self.open.values().any(Follow::is_truncated) {
                 let began = self.now();
                 self.scan();
-                early_scan = began + (self.now() - began) * SCAN_SHARE;
-                scan = self.now() + if self.next_to_open.is_some() { CROWDED_SCAN } else { SCAN };
+                let took = self.now() - began;
+                early_scan = began + took * SCAN_SHARE;
+                scan = self.now() + self.time_to_next_scan(took);
+                // The scan may have opened files of which no notice was taken yet.
+                self.take_news();
                 continue;
             }
             if self.now() - self.saved >= SAVE {
                 self.save();
             }
             if !busy {
-                let _ = self.runtime.block_on(timeout(POLL, self.job.stopping()));
+                self.pause(POLL);
             }
+        }
+        if !self.job.is_abandoned() {
+            self.read_last_chances();
         }
         self.open.values_mut().for_each(|follow| follow.rest(&self.job, &mut self.gather));
         // Even if the flush is abandoned, the positions cover only stored events.
         self.keep();
+        self.retire_open_files(|_| false);
         self.save();
         self.job.counts().set_unread_paths(None);
     }
 
-    fn report_missed_files(&mut self) {
-        for path in self.arrivals.take_missed(&self.job.source().spec.paths) {
-            if self.open.values().all(|follow| follow.path() != path) {
-                self.job.note(&format!("{path} was deleted before anything was read from it"));
+    fn time_to_next_scan(&self, last_took: Duration) -> Duration {
+        match self.next_to_open {
+            Some(_) => CROWDED_SCAN,
+            None if self.has_open_questions => SCAN,
+            None => (last_took * IDLE_SCAN_SHARE).clamp(SCAN, SCAN_MAX),
+        }
+    }
+
+    /// Returns whether the files have been watched without a break since the round before this one.
+    fn is_attentive(&self) -> bool {
+        self.rounds[0].is_some_and(|previous| self.now() - previous <= ROUNDS_APART_MAX)
+    }
+
+    /// Before a stop, reads the files that could not be opened again afterwards.
+    fn read_last_chances(&mut self) {
+        self.take_news();
+        self.scan();
+        let end = self.now() + ROUND;
+        let ids: Vec<FileId> = self.open.keys().copied().filter(|id| !self.is_in_reach(*id)).collect();
+        for id in ids {
+            self.open.entry(id).and_modify(|follow| follow.before = None);
+            self.read_file(id, end);
+            if let Some(follow) = self.open.get_mut(&id).filter(|follow| follow.is_at_end()) {
+                follow.finish(&self.job, &mut self.gather);
             }
         }
     }
@@ -223,7 +280,9 @@ impl Watcher {
                 Err(error) => {
                     self.job.note(&format!("{}: {error}", follow.path()));
                     follow.give_up();
-                    self.seen.entry(id).and_modify(|seen| seen.failed = true);
+                    if follow.content().packed {
+                        self.seen.entry(id).and_modify(|seen| seen.obstacle = Some(Obstacle::Damaged));
+                    }
                 }
             }
             let has_room = self.runtime.block_on(self.gather.make_room(&mut self.job));
@@ -236,6 +295,7 @@ impl Watcher {
 
     /// Waits until the events read are stored, then updates the positions. Returns `false` if the job was abandoned.
     fn keep(&mut self) -> bool {
+        self.write_gaps();
         let kept = self.runtime.block_on(self.gather.flush(&mut self.job));
         if self.job.is_abandoned() {
             return false;
@@ -244,16 +304,14 @@ impl Watcher {
             self.go_back();
             return true;
         }
+        self.positions.stored_gaps();
         let now = self.seconds();
         for follow in self.open.values_mut() {
             if let Err(error) = follow.keep(now, &mut self.positions) {
                 self.job.note(&format!("{}: {error}", follow.path()));
             }
-            if !follow.began_before() {
-                self.positions.release(follow.id);
-            }
         }
-        self.close();
+        self.positions.release(|id| self.open.get(&id).is_some_and(Follow::began_before));
         true
     }
 
@@ -276,31 +334,38 @@ impl Watcher {
         for id in awaited {
             self.open.entry(id).and_modify(Follow::expect_next);
         }
-        let _ = self.runtime.block_on(timeout(REFUSED_FOR, self.job.stopping()));
+        self.pause(REFUSED_FOR);
     }
 
     /// Closes files from which no more data is expected. Their events are already stored.
     fn close(&mut self) {
         let now = self.gather.clock();
-        let job = &self.job;
-        let gather = &mut self.gather;
-        let mut over = false;
-        self.open.retain(|_, follow| {
+        let mut closing = Vec::new();
+        for follow in self.open.values_mut() {
             let silent = |time| follow.is_silent(time, now);
-            let gone = !follow.found && silent(GONE_AFTER);
+            // A writer may take a moment to leave a file that was idle when it was moved.
+            let gone = !follow.found && now - follow.found_until >= GONE_AFTER && silent(GONE_AFTER);
             let closed = silent(CLOSED_AFTER);
             let ended = || gone || closed && follow.began_before() || silent(GONE_AFTER) && follow.is_replaced();
             if follow.has_rest() && ended() {
                 // The last line is unterminated. It is stored in the next round, and then the file is closed.
-                follow.finish(job, gather);
-                over = true;
-                return true;
+                follow.finish(&self.job, &mut self.gather);
+                self.gather.hand_on();
+            } else if gone || closed || follow.is_over() {
+                closing.push(follow.id);
             }
-            !(gone || closed || follow.is_over())
-        });
-        if over {
-            gather.hand_on();
         }
+        for id in closing {
+            let follow = self.open.remove(&id).expect("it is open");
+            if !follow.is_over() {
+                self.leave_idle(&follow);
+            }
+        }
+    }
+
+    /// Returns whether the last scan has found the file under any name.
+    fn is_in_reach(&self, id: FileId) -> bool {
+        self.seen.get(&id).is_some_and(|seen| seen.has_name)
     }
 
     fn save(&mut self) {
@@ -309,6 +374,18 @@ impl Watcher {
         if let Err(error) = self.positions.save() {
             self.job.note(&format!("cannot save file positions: {error}"));
         }
+    }
+
+    /// Waits for `time`, or until the source is stopped.
+    fn pause(&mut self, time: Duration) {
+        let pause = self.job.intake.pause(time);
+        self.runtime.block_on(async {
+            tokio::select! {
+                biased;
+                () = self.job.stopping() => {}
+                () = pause => {}
+            }
+        });
     }
 
     fn now(&self) -> Instant {

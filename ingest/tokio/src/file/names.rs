@@ -42,9 +42,14 @@ pub(super) fn file_name(path: &str) -> &str {
     Path::new(path).file_name().and_then(|name| name.to_str()).unwrap_or(path)
 }
 
+/// Returns whether the name has the extension of a compressed file.
+pub(super) fn is_packed(name: &str) -> bool {
+    unpacked(name).1
+}
+
 /// Strips a compression extension, and returns whether there was one.
 fn unpacked(name: &str) -> (&str, bool) {
-    let inner = name.strip_suffix(".gz").or_else(|| name.strip_suffix(".zst"));
+    let inner = [".gz", ".zst", ".xz"].into_iter().find_map(|extension| name.strip_suffix(extension));
     (inner.unwrap_or(name), inner.is_some())
 }
 

@@ -1,155 +1,199 @@
-//! Decides where to start reading a newly found file.
+//! Recognises a file by its content, and decides where to start reading it.
 
 use std::fs::File;
 use std::io;
-use std::path::Path;
-
-use vigil_ingest::Confinement;
 
 use super::find::FoundFile;
-use super::input::{self, Likeness};
-use super::mark::{FileId, Mark, TAIL_BYTES, bytes};
+use super::input::{self, Content, Likeness};
+use super::logs::Logs;
+use super::mark::{FileId, HEAD_BYTES, Mark, SECOND, Stage};
 use super::positions::Positions;
-use super::prefix::Prefix;
 use super::reading::Span;
-use crate::open_confined;
 
-/// Context for deciding how to open a file.
-pub(super) struct OpenContext<'f> {
-    pub(super) file: &'f FoundFile,
-    pub(super) confinement: Option<&'f Confinement>,
-    /// Seconds since 1970.
-    pub(super) now: i64,
-    /// It grew since the previous scan and was first seen recently, so it may be a copy in progress.
-    pub(super) grows: bool,
-    /// Returns the current path of a file, if it exists.
-    pub(super) name_of: &'f dyn Fn(FileId) -> Option<String>,
+/// A copy is dated when it ends, which may be a little after the last write to its original.
+const COPY_LAG: i64 = 2 * SECOND;
+
+/// How a file has changed of late.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Activity {
+    /// It is new and still grows, so it may be a copy in progress.
+    Growing,
+    /// It is new, and has stopped growing.
+    Resting,
+    Old,
+}
+
+/// Which files still exist, for comparing an unknown one with them.
+pub(super) trait Others {
+    /// Returns whether the file was found by this scan.
+    fn is_found(&self, id: FileId) -> bool;
+    fn is_open(&self, id: FileId) -> bool;
+    /// Returns the file that now has this path.
+    fn holder(&self, path: &str) -> Option<FileId>;
+    fn handle(&self, id: FileId) -> io::Result<File>;
+}
+
+/// A file that has no position yet.
+pub(super) struct Unknown<'f> {
+    pub(super) id: FileId,
+    pub(super) found: &'f FoundFile,
+    pub(super) content: Content<'f>,
+    pub(super) activity: Activity,
+    pub(super) logs: &'f Logs,
+}
+
+/// How an unknown file relates to the known ones.
+pub(super) enum Relation {
+    /// It has everything that was read from a vanished or truncated file, and maybe more.
+    Continues(Mark),
+    /// It is an earlier copy of such a file, and has only what was read.
+    Precedes(Mark),
+    /// All of its content is in this file. It waits, because rotation copies first and truncates or removes afterwards.
+    Twin(FileId),
+    /// The next scan has to decide.
+    Unclear,
+    Unrelated,
 }
 
 /// An open file and the offset to read from.
 pub(super) struct Start {
     pub(super) file: File,
     pub(super) id: FileId,
+    pub(super) packed: bool,
     pub(super) at: u64,
     /// Earlier lines that must be read first.
     pub(super) again: Vec<Span>,
     /// The path under which reading started.
     pub(super) log: String,
-    /// The positions have an entry for it.
-    pub(super) known: bool,
-    /// The file that it is a copy of.
-    pub(super) original: Option<Mark>,
 }
 
 impl Start {
-    /// Opens a file. Returns `None` if it must not be read or it is too early to decide: rotation copies a file first
-    /// and truncates it afterwards.
-    pub(super) fn find(finding: &OpenContext<'_>, positions: &mut Positions) -> io::Result<Option<Start>> {
-        let path = &finding.file.path;
-        let file = open(path, finding.confinement)?;
-        let id = FileId::of(&file.metadata()?);
-        positions.check(id, &file)?;
-        if let Some(mark) = positions.get(id) {
-            return Ok(Some(Start::after(mark, file)));
-        }
-        let log = finding.file.log.as_ref().unwrap_or(path).clone();
-        let start = Start { file, id, at: 0, again: Vec::new(), log, known: false, original: None };
-        let mut copied = copied(&start, finding, positions)?;
-        if let Copied::From(mark) = copied {
-            let log = if finding.file.outside { mark.path.clone() } else { start.log };
-            return Ok(Some(Start { at: mark.at, again: mark.waiting.clone(), log, original: Some(mark), ..start }));
-        }
-        match copied_of_present(&start.file, finding, positions)? {
-            Copied::Nothing => {}
-            other => copied = other,
-        }
-        match copied {
-            Copied::Read => positions.put(Mark::at_end(&start.file, &start.log, input::is_packed(path), finding.now)?),
-            Copied::Nothing if !finding.file.outside || finding.file.log.is_some() => return Ok(Some(start)),
-            _ => {}
-        }
-        Ok(None)
-    }
-
     /// Resumes at `mark` in a file that still has the content that was read.
     pub(super) fn after(mark: &Mark, file: File) -> Start {
         let again = mark.waiting.clone();
-        let log = mark.path.clone();
-        Start { file, id: mark.id, at: mark.at, again, log, known: true, original: None }
+        Start { file, id: mark.id, packed: mark.packed, at: mark.at, again, log: mark.path.clone() }
     }
 }
 
-/// Opens a file that a source has found.
-pub(super) fn open(path: &str, confinement: Option<&Confinement>) -> io::Result<File> {
-    match confinement {
-        Some(confinement) => open_confined(Path::new(path), confinement),
-        None => File::open(path),
-    }
-}
-
-/// How an unknown file relates to known ones.
-enum Copied {
-    /// It has everything read from a vanished or truncated file, and maybe more.
-    From(Mark),
-    /// It has only content that was already read.
-    Read,
-    /// All of its content is in a file that still exists and may be truncated soon.
-    Present,
-    Nothing,
-}
-
-/// Compares a file with those that are gone or were truncated.
-fn copied(start: &Start, finding: &OpenContext<'_>, positions: &Positions) -> io::Result<Copied> {
-    let path = &finding.file.path;
-    let head = input::head(&start.file, path)?;
-    let mut originals = positions.originals(&head, finding.file, |id| (finding.name_of)(id).is_some());
-    // A truncated file that has the same content again was rewritten.
-    originals.retain(|mark| mark.id != start.id);
-    let mut copied = Copied::Nothing;
-    for mark in originals {
-        match input::compare(&start.file, path, &mark)? {
-            Likeness::Copy => return Ok(Copied::From(mark)),
-            // More of the original was read between the copy and the truncation.
-            Likeness::Shorter if positions.was_truncated(&mark, path) => copied = Copied::Read,
-            Likeness::Shorter | Likeness::Different => {}
+impl Unknown<'_> {
+    pub(super) fn relation(&self, positions: &Positions, others: &impl Others) -> io::Result<Relation> {
+        let head = self.content.first_bytes(HEAD_BYTES)?;
+        let earlier = self.among_departed(&head, positions, others)?;
+        if matches!(earlier, Relation::Continues(_)) {
+            return Ok(earlier);
         }
+        Ok(match self.among_present(&head, positions, others)? {
+            Relation::Unrelated => earlier,
+            relation => relation,
+        })
     }
-    Ok(copied)
-}
 
-/// Compares a file with those that still exist: rotation may be making a copy, or may have just made one and truncated
-/// the original. A file with a rotated name is compared even if it is not growing, because the original may be
-/// truncated much later, or never if the copy was made by hand.
-fn copied_of_present(file: &File, finding: &OpenContext<'_>, positions: &Positions) -> io::Result<Copied> {
-    let FoundFile { path, outside, log, .. } = finding.file;
-    if !finding.grows && !outside && log.is_none() {
-        return Ok(Copied::Nothing);
+    fn is_rotated_from(&self, mark: &Mark) -> bool {
+        self.logs.may_be_rotated(&self.found.path, &mark.path)
     }
-    let size = file.metadata()?.len();
-    let from = size.saturating_sub(TAIL_BYTES as u64);
-    let tail = bytes(file, from, TAIL_BYTES)?;
-    for mark in positions.resembling(&input::head(file, path)?, path) {
-        // Short content can occur in two unrelated files.
-        if !finding.grows && !mark.is_distinctive() {
-            continue;
+
+    /// Compares the file with those that are gone or were truncated, the longest first.
+    fn among_departed(&self, head: &[u8], positions: &Positions, others: &impl Others) -> io::Result<Relation> {
+        // A removed file that is still open may have more than its compressed copy, so it is read to its end first.
+        let is_present = |id| others.is_found(id) || self.content.packed && others.is_open(id);
+        let gone = positions.known().filter(|mark| !is_present(mark.id));
+        // A truncated file that has the same content again was rewritten.
+        let truncated = positions.displaced().rev().filter(|mark| mark.id != self.id || self.content.packed);
+        let mut originals: Vec<&Mark> = gone.chain(truncated).filter(|mark| self.may_be_copy(head, mark)).collect();
+        originals.sort_by_key(|mark| std::cmp::Reverse(mark.at));
+        let mut relation = Relation::Unrelated;
+        for mark in originals {
+            let likeness = if mark.packed { Likeness::Copy } else { self.content.compare(mark)? };
+            match likeness {
+                Likeness::Copy => return Ok(Relation::Continues(mark.clone())),
+                Likeness::Shorter if self.may_be_earlier_copy(head, mark, positions) => {
+                    relation = Relation::Precedes(mark.clone());
+                }
+                Likeness::Shorter | Likeness::Different => {}
+            }
         }
-        let Some(Ok(original)) = (finding.name_of)(mark.id).map(|path| open(&path, finding.confinement)) else {
-            continue;
+        Ok(relation)
+    }
+
+    /// Equal content makes a copy only if its name or its time agrees, since two files can have equal lines.
+    fn may_be_copy(&self, head: &[u8], mark: &Mark) -> bool {
+        if mark.packed {
+            return self.content.packed && self.found.written == mark.written && mark.opens_like(head);
+        }
+        let is_alike = mark.begins_like(head) || head.len() < mark.head.length && mark.opens_like(head);
+        if !is_alike || self.is_rotated_from(mark) {
+            return is_alike;
+        }
+        let takes_its_place = self.found.path == mark.path;
+        // As after rsync or an editor.
+        let is_longer_version = takes_its_place && (1..self.found.size).contains(&mark.at);
+        let is_timely = match mark.stage {
+            Stage::Unrecorded | Stage::Live => true,
+            Stage::Rotated if takes_its_place || self.content.packed => true,
+            Stage::Rotated | Stage::Closed => self.found.written <= mark.written,
         };
-        let (is_copy, is_read) = if *outside && input::is_packed(path) {
-            let likeness = input::compare(file, path, &mark)?;
-            (!matches!(likeness, Likeness::Different), matches!(likeness, Likeness::Shorter))
-        } else {
-            let start = |file| Prefix::default().up_to(file, size);
-            (bytes(&original, from, tail.len())? == tail && start(&original)? == start(file)?, size <= mark.at)
-        };
-        // Checked last, since the original may have been truncated during the comparison.
-        if !mark.fits_ends_of(&original)? {
-            return Ok(Copied::Present);
-        }
-        if is_copy {
-            return Ok(if is_read && !finding.grows { Copied::Read } else { Copied::Present });
-        }
+        (is_longer_version || mark.is_distinctive() && is_timely) && mark.begins_like(head)
     }
-    Ok(Copied::Nothing)
+
+    /// The file is too short for a proof, so it must be no newer than the original, or that was truncated just now.
+    fn may_be_earlier_copy(&self, head: &[u8], mark: &Mark, positions: &Positions) -> bool {
+        let is_older = self.found.written <= mark.written + COPY_LAG;
+        let is_just_truncated = mark.stage != Stage::Closed && positions.displaced().any(|other| other == mark);
+        self.is_rotated_from(mark) && (is_older || is_just_truncated && mark.begins_like(head))
+    }
+
+    /// Compares the file with those that still exist. One with a rotated name is compared even if it does not grow,
+    /// because the original may be truncated much later, or never if the copy was made by hand.
+    fn among_present(&self, head: &[u8], positions: &Positions, others: &impl Others) -> io::Result<Relation> {
+        let is_derived = self.found.outside || self.found.log.is_some() || self.content.packed;
+        if !is_derived && self.activity != Activity::Growing {
+            return Ok(Relation::Unrelated);
+        }
+        let resembles = |mark: &&Mark| {
+            let is_cut_short = head.len() < mark.head.length && self.is_rotated_from(mark);
+            !mark.packed && (is_cut_short || mark.begins_like(head) && mark.may_be_called(&self.found.path))
+        };
+        let resembling = positions.known().filter(resembles).map(|mark| mark.id);
+        // Nothing may have been read yet of the log's current file.
+        let current = self.found.log.as_deref().and_then(|log| others.holder(log));
+        for id in resembling.chain(current) {
+            if id == self.id || !(others.is_found(id) || others.is_open(id)) {
+                continue;
+            }
+            let original = match others.handle(id) {
+                Ok(original) => original,
+                Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Relation::Unclear),
+                // The error is reported for that file, and the copy may be all that can be read.
+                Err(_) => continue,
+            };
+            let is_copy = self.content.is_start_of(&original)?;
+            let mark = positions.get(id);
+            // Checked last, since the original may have been truncated during the comparison.
+            if !mark.map_or(Ok(true), |mark| mark.fits_ends_of(&original))? {
+                return Ok(Relation::Unclear);
+            }
+            if !is_copy {
+                continue;
+            }
+            let is_certain = self.content.packed || mark.is_some_and(Mark::is_distinctive);
+            match self.activity {
+                Activity::Resting | Activity::Old if is_certain => return Ok(Relation::Twin(id)),
+                // Short content can occur in two unrelated files.
+                Activity::Old if head.len() < HEAD_BYTES => {}
+                _ => return Ok(Relation::Unclear),
+            }
+        }
+        Ok(Relation::Unrelated)
+    }
+}
+
+/// Returns whether `file` is the marked one under another name, or a copy of it.
+pub(super) fn is_same_or_copy(file: &File, mark: &Mark) -> io::Result<bool> {
+    if FileId::of(&file.metadata()?) == mark.id && mark.is_of(file)? {
+        return Ok(true);
+    }
+    let content = Content { file, packed: input::is_packed(file)? };
+    let head = content.first_bytes(HEAD_BYTES)?;
+    let is_alike = mark.begins_like(&head) || head.len() < mark.head.length && mark.opens_like(&head);
+    Ok(!mark.packed && is_alike && !matches!(content.compare(mark)?, Likeness::Different))
 }

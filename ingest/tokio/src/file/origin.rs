@@ -6,7 +6,7 @@ use crate::control::Job;
 use crate::kubernetes::{Container, Fields, Pod};
 
 /// Field that holds the path of an event's file.
-const PATH: &str = "log.file.path";
+pub(super) const PATH: &str = "log.file.path";
 
 /// Where a file's events come from.
 pub(super) struct Origin {
@@ -20,7 +20,7 @@ impl Origin {
     /// Describes the file at `path`, which was written under the name `log`.
     pub(super) fn new(path: &str, log: &str, job: &Job) -> Origin {
         let is_kubernetes = job.source().spec.kubernetes.is_some();
-        let container = is_kubernetes.then(|| Container::of_path(log)).flatten();
+        let container = is_kubernetes.then(|| Container::of_log(log)).flatten();
         if is_kubernetes && container.is_none() {
             job.note(&format!("{log} gets no pod fields: its path does not end in NAMESPACE_POD_UID/CONTAINER/FILE"));
         }

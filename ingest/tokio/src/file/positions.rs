@@ -9,15 +9,17 @@ use serde::{Deserialize, Serialize};
 use vigil_ingest::{DateOrder, Dates};
 use vigil_os::Durability;
 
-use super::find::{self, FoundFile};
+use super::find::{FoundFile, Globs};
+use super::gap::Gap;
 use super::logs::Logs;
-use super::mark::{FileId, Mark, Print, SECOND};
-use super::{input, names};
+use super::mark::{FileId, Mark, SECOND, Stage, written};
 use crate::error::SourceError;
 use crate::limits::FILES_KNOWN_MAX;
 
 /// Maximum number of truncated files remembered for matching copies. The latest are kept.
 const TRUNCATED_MAX: usize = 1024;
+/// Maximum number of reported gaps that the warning counts.
+const GAPS_MAX: usize = 1024;
 
 /// The read state of one source's files.
 pub(super) struct Positions {
@@ -32,6 +34,7 @@ pub(super) struct Positions {
     globs: Vec<String>,
     /// Whether the files have last shown the day before the month.
     day_first: Option<bool>,
+    gaps: Gaps,
     dirty: bool,
 }
 
@@ -44,6 +47,16 @@ struct Saved {
     #[serde(default)]
     logs: Option<Logs>,
     day_first: Option<bool>,
+    #[serde(default)]
+    gaps: Gaps,
+}
+
+/// The latest gaps, each list with the oldest first.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Gaps {
+    /// Those whose event is not stored yet.
+    unstored: Vec<Gap>,
+    stored: Vec<Gap>,
 }
 
 impl Saved {
@@ -81,21 +94,22 @@ impl Positions {
             held_back,
             globs: saved.globs,
             day_first: saved.day_first,
+            gaps: saved.gaps,
             dirty: false,
         })
     }
 
     /// Returns whether the source last ran with these globs.
-    pub(super) fn knows(&self, globs: &[String]) -> bool {
-        self.globs == globs
+    pub(super) fn knows(&self, globs: &Globs) -> bool {
+        self.globs == globs.texts()
     }
 
     /// Sets the globs and forgets logs that they do not match.
-    pub(super) fn read_by(&mut self, globs: &[String]) {
-        if self.globs != globs {
+    pub(super) fn read_by(&mut self, globs: &Globs) {
+        if !self.knows(globs) {
             self.dirty = true;
-            self.globs = globs.to_vec();
-            self.logs.retain(|path| find::names(globs, path));
+            self.globs = globs.texts();
+            self.logs.retain(|path| globs.match_file(path));
         }
     }
 
@@ -121,31 +135,89 @@ impl Positions {
         self.dirty |= self.logs.found(path, now);
     }
 
+    /// Records that a log's rotated files are in another directory.
+    pub(super) fn found_olddir(&mut self, path: &str, directory: &str) {
+        self.logs.set_olddir(path, directory);
+        self.dirty = true;
+    }
+
     /// Returns the inodes of all known files.
     pub(super) fn inodes(&self) -> BTreeSet<u64> {
         self.known.keys().map(|id| id.inode()).collect()
     }
 
-    /// Returns whether a file that no glob matches was read under a log's name, or may be a copy of a truncated file.
-    pub(super) fn concerns(&self, id: FileId, file: &FoundFile) -> bool {
-        let is_renamed =
-            |mark: &Mark| mark.path != file.path && mark.may_be_called(&file.path) && self.logs.has(&mark.path);
-        let may_be_copy = |mark: &Mark| file.written >= mark.seen * SECOND && names::is_rotated(&file.path, &mark.path);
-        self.get(id).is_some_and(is_renamed) || self.truncated.iter().any(may_be_copy)
+    /// Returns whether a file that no glob matches was read under a log's name.
+    pub(super) fn is_renamed(&self, id: FileId, file: &FoundFile) -> bool {
+        self.get(id)
+            .is_some_and(|mark| mark.path != file.path && mark.may_be_called(&file.path) && self.logs.has(&mark.path))
     }
 
     pub(super) fn get(&self, id: FileId) -> Option<&Mark> {
         self.known.get(&id)
     }
 
-    /// Returns whether the file with this id still has the content that was read. If not, records it as truncated,
-    /// since a copy may appear.
-    pub(super) fn check(&mut self, id: FileId, file: &File) -> io::Result<Option<bool>> {
-        let same = self.get(id).map(|mark| mark.is_of(file)).transpose()?;
-        if same == Some(false) {
+    /// Yields the marks of the files that last had their id.
+    pub(super) fn known(&self) -> impl Iterator<Item = &Mark> {
+        self.known.values()
+    }
+
+    /// Yields the marks of files that were truncated, or whose inode another file has got. The oldest comes first.
+    pub(super) fn displaced(&self) -> impl DoubleEndedIterator<Item = &Mark> {
+        self.truncated.iter()
+    }
+
+    /// Returns whether another file, or other content, has taken the id of a known one. If so, records that, since a
+    /// copy may appear.
+    pub(super) fn notice_replacement(&mut self, id: FileId, file: &File, path: &str) -> io::Result<bool> {
+        let Some(mark) = self.get(id) else { return Ok(false) };
+        let is_stranger = path != mark.path && !self.logs.may_be_rotated(path, &mark.path);
+        // Equal content does not show that a reused inode is the same file.
+        let is_in_doubt = mark.is_empty() || mark.stage == Stage::Closed && mark.written != 0;
+        let is_other = is_stranger && is_in_doubt && written(&file.metadata()?) != mark.written;
+        let is_replaced = is_other || !mark.is_of(file)?;
+        if is_replaced {
             self.truncated(id);
         }
-        Ok(same)
+        Ok(is_replaced)
+    }
+
+    pub(super) fn set_stage(&mut self, id: FileId, stage: Stage) {
+        if let Some(mark) = self.known.get_mut(&id) {
+            self.dirty |= std::mem::replace(&mut mark.stage, stage) != stage;
+        }
+    }
+
+    /// Like [`Positions::set_stage`], for a mark that may have been displaced.
+    pub(super) fn move_to_stage(&mut self, mark: &Mark, stage: Stage) {
+        let mut marks = self.known.get_mut(&mark.id).into_iter().chain(&mut self.truncated);
+        if let Some(mark) = marks.find(|other| *other == mark) {
+            mark.stage = stage;
+            self.dirty = true;
+        }
+    }
+
+    pub(super) fn add_gap(&mut self, gap: Gap) {
+        self.gaps.unstored.push(gap);
+        keep_latest(&mut self.gaps.unstored, FILES_KNOWN_MAX);
+        self.dirty = true;
+    }
+
+    pub(super) fn unstored_gaps(&self) -> &[Gap] {
+        &self.gaps.unstored
+    }
+
+    /// Records that the events of all gaps are stored.
+    pub(super) fn stored_gaps(&mut self) {
+        self.dirty |= !self.gaps.unstored.is_empty();
+        self.gaps.stored.append(&mut self.gaps.unstored);
+        keep_latest(&mut self.gaps.stored, GAPS_MAX);
+    }
+
+    /// Forgets the gaps found before `time`. Returns the latest of the others, and their number.
+    pub(super) fn gaps_since(&mut self, time: i64) -> Option<(&Gap, usize)> {
+        let Gaps { unstored, stored } = &mut self.gaps;
+        stored.retain(|gap| gap.found >= time);
+        Some((unstored.last().or(stored.last())?, unstored.len() + stored.len()))
     }
 
     pub(super) fn put(&mut self, mark: Mark) {
@@ -165,45 +237,8 @@ impl Positions {
         if let Some(mark) = self.known.remove(&id) {
             self.dirty = true;
             self.truncated.push(mark);
-            let over = self.truncated.len().saturating_sub(TRUNCATED_MAX);
-            self.truncated.drain(..over);
+            keep_latest(&mut self.truncated, TRUNCATED_MAX);
         }
-    }
-
-    /// Updates a truncated file's mark to offset `at`, preceded by `tail`, so that a copy is read from there.
-    pub(super) fn truncated_after(&mut self, id: FileId, at: u64, tail: Print) {
-        if let Some(mark) = self.truncated.iter_mut().rfind(|mark| mark.id == id) {
-            mark.at = at;
-            mark.tail = tail;
-            self.dirty = true;
-            // The pending lines move with the decoder state.
-            mark.waiting.clear();
-        }
-    }
-
-    /// Returns whether this file was truncated and `copy` is a plausible name for its copy.
-    pub(super) fn was_truncated(&self, mark: &Mark, copy: &str) -> bool {
-        names::is_rotated(copy, &mark.path) && self.truncated.contains(mark)
-    }
-
-    /// Returns the vanished or truncated files that a new file may be a copy of, longest first.
-    pub(super) fn originals(&self, head: &[u8], file: &FoundFile, there: impl Fn(FileId) -> bool) -> Vec<Mark> {
-        let path = &file.path;
-        // A new file with the same content as a short vanished one is certainly a copy only if it is compressed, or
-        // if it took that file's place and continues it, as after rsync or an editor.
-        let is_copied = |mark: &Mark| (mark.is_distinctive() || input::is_packed(path)) && mark.may_be_of(head, path);
-        let is_continued =
-            |mark: &Mark| mark.path == *path && (1..file.size).contains(&mark.at) && mark.begins_like(head);
-        let gone = self.known.values().filter(|mark| !there(mark.id) && (is_copied(mark) || is_continued(mark)));
-        let truncated = self.truncated.iter().rev().filter(|mark| mark.may_be_of(head, path));
-        let mut found: Vec<Mark> = gone.chain(truncated).cloned().collect();
-        found.sort_by_key(|mark| std::cmp::Reverse(mark.at));
-        found
-    }
-
-    /// Returns the known files that start with these bytes.
-    pub(super) fn resembling(&self, head: &[u8], path: &str) -> Vec<Mark> {
-        self.known.values().filter(|mark| mark.may_be_of(head, path)).cloned().collect()
     }
 
     /// Records that a file's copy was found and is now tracked itself. Forgets a short original, since its content may
@@ -211,7 +246,7 @@ impl Positions {
     pub(super) fn found_copy(&mut self, original: &Mark) {
         match self.truncated.iter().rposition(|mark| mark == original) {
             Some(at) => drop(self.truncated.remove(at)),
-            None if original.is_distinctive() => return,
+            None if original.is_distinctive() => self.set_stage(original.id, Stage::Closed),
             None => drop(self.known.remove(&original.id)),
         }
         self.dirty = true;
@@ -220,16 +255,21 @@ impl Positions {
     /// Freezes the saved position of file `id` until [`Positions::release`], because one of its events continues in
     /// file `next`. A restart then reads the whole event.
     pub(super) fn hold_back(&mut self, id: FileId, next: FileId) {
-        self.held_back.values_mut().filter(|(_, held_for)| *held_for == id).for_each(|held| held.1 = next);
+        self.pass_held(id, next);
         if let Some(mark) = self.known.get(&id) {
             self.held_back.entry(id).or_insert_with(|| (mark.clone(), next));
         }
     }
 
-    /// Releases the positions held back for file `next`, whose continued event is now stored.
-    pub(super) fn release(&mut self, next: FileId) {
+    /// Records that the event which continued in file `id` now continues in file `next`.
+    pub(super) fn pass_held(&mut self, id: FileId, next: FileId) {
+        self.held_back.values_mut().filter(|(_, held_for)| *held_for == id).for_each(|held| held.1 = next);
+    }
+
+    /// Releases the positions that are held back, except for the files whose continued event is not stored yet.
+    pub(super) fn release(&mut self, is_pending: impl Fn(FileId) -> bool) {
         let before = self.held_back.len();
-        self.held_back.retain(|_, (_, held_for)| *held_for != next);
+        self.held_back.retain(|_, (_, held_for)| is_pending(*held_for));
         self.dirty |= self.held_back.len() != before;
     }
 
@@ -254,6 +294,7 @@ impl Positions {
             truncated: self.truncated.clone(),
             logs: Some(self.logs.clone()),
             day_first: self.day_first,
+            gaps: self.gaps.clone(),
         };
         vigil_os::replace(&self.path, &serde_json::to_vec(&saved)?, vigil_os::ORDINARY, Durability::Durable)?;
         self.dirty = false;
@@ -283,4 +324,8 @@ impl Positions {
             self.logs.retain(|path| read.contains(path));
         }
     }
+}
+
+fn keep_latest<T>(items: &mut Vec<T>, most: usize) {
+    items.drain(..items.len().saturating_sub(most));
 }

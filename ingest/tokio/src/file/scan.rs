@@ -1,18 +1,23 @@
 //! Scans for files to open, and links each to the predecessor whose event it may continue.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs::File;
+use std::io;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use super::find::{self, FoundFile, Matches};
+use super::find::{self, Files, FoundFile, Matches};
 use super::follow::{Follow, Predecessor};
-use super::mark::{FileId, Mark, SECOND};
-use super::open::{self, OpenContext, Start};
-use super::{SCAN, Watcher, input};
+use super::input::{self, Content};
+use super::mark::{FileId, Mark, SECOND, Stage};
+use super::open::{Activity, Others, Relation, Start, Unknown};
+use super::{SCAN, Watcher, names};
 
 /// How long a file that grows with another's content is treated as a possible copy in progress.
-const COPIED_WITHIN: Duration = Duration::from_secs(300);
+pub(super) const COPIED_WITHIN: Duration = Duration::from_secs(300);
+
+/// A file that was watched, and did not grow for this long before it was truncated, counts as read to its end.
+const QUIET_FOR: Duration = Duration::from_secs(1);
 
 /// Maximum time a file waits for its predecessor to be read to its end.
 const BEFORE_WITHIN: Duration = Duration::from_secs(5);
@@ -29,48 +34,110 @@ pub(super) struct Seen {
     changed: Instant,
     /// Modification time in nanoseconds since 1970.
     written: i64,
-    /// It could not be read in its current state.
-    pub(super) failed: bool,
+    /// It was found under a path, and not only caught.
+    pub(super) has_name: bool,
+    /// Why there is no point in opening it again before it changes.
+    pub(super) obstacle: Option<Obstacle>,
 }
 
-type Files = BTreeMap<FileId, FoundFile>;
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Obstacle {
+    /// It cannot be decompressed.
+    Damaged,
+    /// It is a copy of this file, which still exists.
+    Twin(FileId),
+}
+
+/// What came of the attempt to open a file.
+enum Outcome {
+    Decided,
+    /// The next scan looks at it again.
+    Undecided,
+    Held(Obstacle),
+}
+
+/// The files that a scan has found, and those that are open.
+struct Present<'s> {
+    watcher: &'s Watcher,
+    found: &'s Files,
+}
+
+impl Others for Present<'_> {
+    fn is_found(&self, id: FileId) -> bool {
+        self.found.contains_key(&id)
+    }
+
+    fn is_open(&self, id: FileId) -> bool {
+        self.watcher.open.contains_key(&id)
+    }
+
+    fn holder(&self, path: &str) -> Option<FileId> {
+        self.found.iter().find(|(_, file)| file.path == path && file.caught.is_none()).map(|(id, _)| *id)
+    }
+
+    fn handle(&self, id: FileId) -> io::Result<File> {
+        if let Some(follow) = self.watcher.open.get(&id) {
+            return follow.content().file.try_clone();
+        }
+        let file = self.watcher.handle_of(self.found.get(&id).ok_or(io::ErrorKind::NotFound)?)?;
+        if FileId::of(&file.metadata()?) == id { Ok(file) } else { Err(io::ErrorKind::NotFound.into()) }
+    }
+}
 
 impl Watcher {
     /// Scans for files and opens those with new data.
     pub(super) fn scan(&mut self) {
-        let globs = self.job.source().spec.paths.clone();
-        self.arrivals.watch(&globs);
-        let Matches { mut found, problems, unmatched } = find::files(&globs);
+        self.wants_scan = false;
+        let mut found = self.find_matches();
+        self.notice_truncated(&found);
+        self.assign(&mut found);
+        self.add_rotated(&mut found);
+        self.add_caught(&mut found);
+        self.update_stages(&found);
+        self.mark_empty_logs(&found);
+        // The share of descriptors shrinks when a source is added.
+        self.make_place(0);
+        // Open copies first: a truncated file's incomplete event continues there.
+        let mut undecided = self.open_new(&found);
+        if self.resolve_truncated() {
+            undecided = self.open_new(&found);
+        }
+        self.chain();
+        self.close_accounts(&found, &undecided);
+        self.remember(&found);
+        self.release_caught(&found);
+        self.watch_closed_files(&found);
+        self.report_problems();
+        self.has_open_questions = !undecided.is_empty() || !self.missing.is_empty() || !self.caught.is_empty();
+        self.first = false;
+    }
+
+    /// Returns the files that the globs match.
+    fn find_matches(&mut self) -> Files {
+        self.arrivals.watch(&self.globs);
+        let Matches { found, problems, unmatched } = self.globs.files();
         problems.iter().for_each(|problem| self.job.note(problem));
         self.problems = [problems, unmatched].concat();
-        self.open.values_mut().for_each(|follow| follow.found = found.contains_key(&follow.id));
+        for follow in self.open.values_mut() {
+            if follow.found {
+                follow.found_until = self.gather.clock();
+            }
+            follow.found = found.contains_key(&follow.id);
+        }
         let from_end = std::mem::take(&mut self.from_end);
         if from_end {
             self.skip_old(&found);
         }
-        self.positions.read_by(&globs);
+        self.positions.read_by(&self.globs);
         self.note_logs(&found, from_end);
-        self.notice_truncated(&found);
-        self.assign(&mut found);
-        let beside = self.beside(&found);
-        beside.iter().for_each(|(id, file)| self.close_if_replaced(*id, file));
-        found.extend(beside);
-        // The share of descriptors shrinks when a source is added.
-        self.make_place(0);
-        // Open copies first: a truncated file's incomplete event continues there.
-        self.open_new(&found);
-        self.resolve_truncated();
-        self.open_new(&found);
-        self.chain();
-        let now = self.seconds();
-        found.iter().filter(|(_, file)| !file.outside).for_each(|(id, _)| self.positions.seen(*id, now));
-        self.remember(found);
-        self.report_problems();
-        self.first = false;
+        found
     }
 
-    fn handle_of(&self, file: &FoundFile) -> std::io::Result<File> {
-        open::open(&file.path, self.job.source().spec.confinement.as_ref())
+    pub(super) fn handle_of(&self, file: &FoundFile) -> io::Result<File> {
+        match &file.caught {
+            Some(caught) => caught.try_clone(),
+            None => FoundFile::open_at(&file.path, self.job.source().spec.confinement.as_ref()),
+        }
     }
 
     fn report_problems(&mut self) {
@@ -79,27 +146,40 @@ impl Watcher {
         if problems.len() > named.len() {
             named.push(format!("and {} more", problems.len() - named.len()));
         }
-        let description = (!named.is_empty()).then(|| named.join(", "));
-        if let Some(paths) = &description
-            && self.job.counts().unread_paths().is_none()
-        {
-            tracing::warn!(source = self.job.source().spec.name, paths, "some paths cannot be read");
+        if !named.is_empty() && self.job.counts().unread_paths().is_none() {
+            tracing::warn!(source = self.job.source().spec.name, paths = named.join(", "), "some paths cannot be read");
         }
-        self.job.counts().set_unread_paths(description);
+        named.extend(self.gap_warning());
+        self.job.counts().set_unread_paths((!named.is_empty()).then(|| named.join(", ")));
     }
 
     /// Skips the existing content of files that were never read, however late they are opened.
     fn skip_old(&mut self, found: &Files) {
-        let now = self.seconds();
         for (id, file) in found {
-            if self.positions.get(*id).is_some() {
-                continue;
+            if self.positions.get(*id).is_none() {
+                self.mark_end(file, |_| true);
             }
-            let packed = input::is_packed(&file.path);
-            match self.handle_of(file).and_then(|open| Mark::at_end(&open, &file.path, packed, now)) {
-                Ok(mark) => self.positions.put(mark),
-                Err(error) => self.job.note(&format!("{}: {error}", file.path)),
+        }
+    }
+
+    /// Opens an account for each log that is still empty, so that it is missed if it goes away.
+    fn mark_empty_logs(&mut self, found: &Files) {
+        for (id, file) in found.iter().filter(|(_, file)| file.size == 0 && file.caught.is_none()) {
+            if self.positions.get(*id).is_none() && self.positions.logs().has(&file.path) {
+                self.mark_end(file, Mark::is_empty);
             }
+        }
+    }
+
+    /// Puts the position at the end of a file, if that mark is wanted.
+    fn mark_end(&mut self, found: &FoundFile, is_wanted: impl Fn(&Mark) -> bool) {
+        let mark = self.handle_of(found).and_then(|file| {
+            Mark::at_end(Content { file: &file, packed: input::is_packed(&file)? }, &found.path, self.seconds())
+        });
+        match mark {
+            Ok(mark) if is_wanted(&mark) => self.positions.put(mark),
+            Ok(_) => {}
+            Err(error) => self.job.note(&format!("{}: {error}", found.path)),
         }
     }
 
@@ -108,14 +188,24 @@ impl Watcher {
         // A container may have started and rotated its log while this node was down.
         let reads_earlier_rotations = self.job.source().spec.kubernetes.is_some() && !from_end;
         let since = if reads_earlier_rotations { 0 } else { self.job.now().0 };
-        for (_, file) in found.iter().filter(|(id, _)| !self.seen.contains_key(id)) {
-            self.positions.found_log(&file.path, since);
+        let is_new = |id: &FileId, path: &str| !self.seen.contains_key(id) || !self.positions.logs().has(path);
+        let new = found.iter().filter(|(id, file)| is_new(id, &file.path));
+        let mut paths: Vec<&str> = new.map(|(_, file)| file.path.as_str()).collect();
+        // A log comes before its rotated files, which are no logs themselves.
+        paths.sort_by_key(|path| path.len());
+        for path in paths {
+            if !self.positions.logs().has_rotated(path) {
+                self.positions.found_log(path, since);
+            }
         }
     }
 
     /// Records files that lost the content that was read, since copies of them may appear.
     fn notice_truncated(&mut self, found: &Files) {
         for follow in self.open.values().filter(|follow| follow.is_truncated()) {
+            if self.is_attentive() && self.gather.clock() - follow.last_read() >= QUIET_FOR {
+                self.positions.set_stage(follow.id, Stage::Rotated);
+            }
             follow.note_truncated(&mut self.positions);
         }
         for (id, file) in found {
@@ -130,23 +220,49 @@ impl Watcher {
     /// Returns whether a file differs from the one that was read. If so, the old one is remembered only for matching
     /// copies.
     fn is_replaced(&mut self, id: FileId, file: &FoundFile) -> bool {
-        self.positions.get(id).is_some()
-            && self.is_changed(id, file)
-            // Errors are reported when the file is opened again.
-            && matches!(self.handle_of(file).and_then(|open| self.positions.check(id, &open)), Ok(Some(false)))
+        let Some(stage) = self.positions.get(id).map(|mark| mark.stage) else { return false };
+        if !self.is_changed(id, file) {
+            return false;
+        }
+        // Errors are reported when the file is opened again.
+        let replaced = self.handle_of(file).and_then(|open| self.positions.notice_replacement(id, &open, &file.path));
+        let is_replaced = matches!(replaced, Ok(true));
+        // Only scans have looked at a closed file, so it must have been quiet for longer.
+        let was_quiet = self.seen.get(&id).is_some_and(|seen| self.now() - seen.changed >= COPIED_WITHIN);
+        let was_read = stage == Stage::Live && was_quiet && self.is_attentive();
+        if is_replaced && was_read {
+            let latest = self.positions.displaced().next_back().cloned();
+            latest.iter().for_each(|mark| self.positions.move_to_stage(mark, Stage::Rotated));
+        }
+        is_replaced
     }
 
     /// Assigns files that were rotated before being read to their logs.
     fn assign(&self, found: &mut Files) {
         let directories = self.positions.logs().by_directory();
-        for (_, file) in found.iter_mut().filter(|(id, _)| self.positions.get(**id).is_none()) {
+        for (_, file) in found.iter_mut().filter(|(id, _)| self.positions.get(**id).is_none_or(Mark::is_empty)) {
             let directory = Path::new(&file.path).parent().and_then(Path::to_str).unwrap_or_default();
             file.log = directories.get(directory).and_then(|logs| logs.log_of(file));
         }
     }
 
-    /// Returns files that no glob matches but that rotation may have left unread.
-    fn beside(&self, found: &Files) -> Files {
+    /// Adds files that no glob matches but that rotation may have left unread.
+    fn add_rotated(&mut self, found: &mut Files) {
+        self.add_beside(found, &[]);
+        // Only now is it clear which files are missing. Their copies are wanted however old they are.
+        let missing = self.missing_marks(found);
+        if missing.is_empty() {
+            return;
+        }
+        let missing_ids: BTreeSet<FileId> = missing.iter().map(|mark| mark.id).collect();
+        for seen in self.seen.values_mut() {
+            seen.obstacle.take_if(|obstacle| matches!(obstacle, Obstacle::Twin(id) if missing_ids.contains(id)));
+        }
+        self.look_for_olddirs(&missing);
+        self.add_beside(found, &missing);
+    }
+
+    fn add_beside(&mut self, found: &mut Files, missing: &[Mark]) {
         let mut beside = Files::new();
         let inodes = self.positions.inodes();
         for (directory, logs) in self.positions.logs().by_directory() {
@@ -154,12 +270,15 @@ impl Watcher {
             let others = find::within(directory, is_wanted).into_iter().filter(|(id, _)| !found.contains_key(id));
             for (id, file) in others {
                 let log = logs.log_of(&file);
-                if log.is_some() || self.positions.concerns(id, &file) {
+                let may_be_copy =
+                    || missing.iter().any(|mark| self.positions.logs().may_be_rotated(&file.path, &mark.path));
+                if log.is_some() || self.positions.is_renamed(id, &file) || may_be_copy() {
                     beside.insert(id, FoundFile { log, outside: true, ..file });
                 }
             }
         }
-        beside
+        beside.iter().for_each(|(id, file)| self.close_if_replaced(*id, file));
+        found.extend(beside);
     }
 
     /// Closes the old handle of a replaced file so that the new one is read. Rotation overwrites older copies, and file
@@ -173,41 +292,68 @@ impl Watcher {
         }
     }
 
-    fn open_new(&mut self, files: &Files) {
-        let Some(first) = self.next_to_open.take().or_else(|| files.keys().next().copied()) else { return };
-        for (id, file) in files.range(first..).chain(files.range(..first)) {
-            if self.open.contains_key(id) || !self.has_news(*id, file) {
-                continue;
-            }
+    /// Opens the files with new data. Returns the paths of those about which the next scan has to decide.
+    fn open_new(&mut self, files: &Files) -> BTreeSet<String> {
+        let mut undecided = BTreeSet::new();
+        let Some(first) = self.next_to_open.take().or_else(|| files.keys().next().copied()) else { return undecided };
+        let turns = files.range(first..).chain(files.range(..first));
+        let mut turns: Vec<_> = turns.filter(|(id, file)| self.has_news(**id, file)).collect();
+        // A rotated file has the first claim to a position, and a plain one is the original of a compressed one.
+        turns.sort_by_key(|(_, file)| {
+            let is_packed = names::is_packed(&file.path);
+            (!is_packed && !file.outside && file.log.is_none(), is_packed)
+        });
+        let missing = if turns.is_empty() { Vec::new() } else { self.missing_marks(files) };
+        for (id, file) in turns {
             if !self.make_place(1) {
                 self.next_to_open = Some(*id);
-                return;
+                break;
             }
-            self.open_file(*id, file, files);
+            let is_awaited = missing.iter().any(|mark| self.positions.logs().may_be_rotated(&file.path, &mark.path));
+            match self.open_file(*id, file, files, is_awaited) {
+                Ok(Outcome::Decided) => {}
+                Ok(Outcome::Undecided) => drop(undecided.insert(file.path.clone())),
+                Ok(Outcome::Held(obstacle)) => {
+                    self.seen.entry(*id).and_modify(|seen| seen.obstacle = Some(obstacle));
+                }
+                Err(error) => self.note_problem(file, &error),
+            }
         }
+        undecided
+    }
+
+    fn note_problem(&mut self, file: &FoundFile, error: &io::Error) {
+        let problem = format!("{}: {error}", file.path);
+        self.job.note(&problem);
+        self.problems.push(problem);
     }
 
     fn has_news(&self, id: FileId, file: &FoundFile) -> bool {
-        (!input::is_packed(&file.path) || self.is_settled(id, file)) && self.is_changed(id, file)
+        let is_held = self.seen.get(&id).is_some_and(|seen| seen.obstacle.is_some() && seen.written == file.written);
+        file.size > 0 && !is_held && !self.open.contains_key(&id) && self.is_changed(id, file)
     }
 
     /// Returns whether the file may have unread data.
-    fn is_changed(&self, id: FileId, file: &FoundFile) -> bool {
+    pub(super) fn is_changed(&self, id: FileId, file: &FoundFile) -> bool {
         let Some(mark) = self.positions.get(id) else { return file.size > 0 };
         // A file modified since it was last seen may have been replaced or rewritten.
-        let is_written =
-            || self.seen.get(&id).map_or(file.written >= mark.seen * SECOND, |seen| seen.written != file.written);
+        let is_written = || match self.seen.get(&id) {
+            Some(seen) => seen.written != file.written,
+            // An earlier release recorded only when it had seen the file.
+            None if mark.written == 0 => file.written >= mark.seen * SECOND,
+            None => mark.written != file.written,
+        };
         let is_left = if mark.packed { !mark.done } else { file.size != mark.at || !mark.waiting.is_empty() };
         is_left || is_written()
     }
 
-    /// Returns whether a compressed file is complete and not known to be unreadable.
+    /// Returns whether a compressed file is complete.
     fn is_settled(&self, id: FileId, file: &FoundFile) -> bool {
-        match self.seen.get(&id) {
-            Some(seen) => !seen.failed && !self.grows(id, file),
-            // Compression finishes by setting the original's modification time.
-            None => self.job.now().0 - file.written > SCAN.as_nanos() as i64,
+        if self.seen.contains_key(&id) {
+            return !self.grows(id, file);
         }
+        // Compression finishes by setting the original's modification time.
+        self.job.now().0 - file.written > SCAN.as_nanos() as i64
     }
 
     /// Returns whether the file's size changed recently.
@@ -215,37 +361,88 @@ impl Watcher {
         self.seen.get(&id).is_none_or(|seen| seen.size != file.size || self.now() - seen.changed < SCAN)
     }
 
-    fn open_file(&mut self, id: FileId, file: &FoundFile, files: &Files) {
-        let young = self.seen.get(&id).is_none_or(|seen| self.now() - seen.since < COPIED_WITHIN);
-        let grows = young && self.grows(id, file);
-        let name_of = |id: FileId| files.get(&id).map(|file| file.path.clone());
-        let confinement = self.job.source().spec.confinement.clone();
-        let now = self.seconds();
-        let finding = OpenContext { file, confinement: confinement.as_ref(), now, grows, name_of: &name_of };
-        let opened = match Start::find(&finding, &mut self.positions) {
-            Ok(Some(start)) if start.id == id => self.follow(start, file).map(|()| true),
-            // The next scan decides: another file now has the name, or this one may be a copy in progress.
-            Ok(_) => Ok(false),
-            Err(error) => Err(error),
-        };
-        if let Err(error) = &opened {
-            let problem = format!("{}: {error}", file.path);
-            self.job.note(&problem);
-            self.problems.push(problem);
-        }
-        if !matches!(opened, Ok(true)) {
-            // Do not decompress the file again until it changes.
-            self.seen.entry(id).and_modify(|seen| seen.failed = true);
+    fn activity(&self, id: FileId, file: &FoundFile) -> Activity {
+        match self.seen.get(&id) {
+            Some(seen) if self.now() - seen.since >= COPIED_WITHIN => Activity::Old,
+            _ if self.grows(id, file) => Activity::Growing,
+            _ => Activity::Resting,
         }
     }
 
-    fn follow(&mut self, start: Start, file: &FoundFile) -> std::io::Result<()> {
+    /// Opens a file. It `is_awaited` if it may be the copy of a missing one, and then has no time to settle.
+    fn open_file(&mut self, id: FileId, found: &FoundFile, files: &Files, is_awaited: bool) -> io::Result<Outcome> {
+        let file = self.handle_of(found)?;
+        if FileId::of(&file.metadata()?) != id {
+            return Ok(Outcome::Undecided);
+        }
+        self.positions.notice_replacement(id, &file, &found.path)?;
+        let mark = self.positions.get(id).filter(|mark| !mark.is_empty());
+        let packed = mark.map_or_else(|| input::is_packed(&file), |mark| Ok(mark.packed))?;
+        let is_incomplete = packed && !self.is_settled(id, found);
+        let outcome = match mark {
+            _ if is_incomplete && !is_awaited => Ok(Outcome::Undecided),
+            Some(mark) => self.follow(Start::after(mark, file), found, None),
+            None => self.open_unknown(id, Content { file: &file, packed }, found, files),
+        };
+        match outcome {
+            Err(_) if is_incomplete => Ok(Outcome::Undecided),
+            Err(error) if packed => {
+                self.note_problem(found, &error);
+                Ok(Outcome::Held(Obstacle::Damaged))
+            }
+            outcome => outcome,
+        }
+    }
+
+    fn open_unknown(
+        &mut self,
+        id: FileId,
+        content: Content<'_>,
+        found: &FoundFile,
+        files: &Files,
+    ) -> io::Result<Outcome> {
+        let unknown = Unknown { id, found, content, activity: self.activity(id, found), logs: self.positions.logs() };
+        let relation = unknown.relation(&self.positions, &Present { watcher: self, found: files })?;
+        // It may have been empty under its log's name.
+        let log = found.log.clone().or_else(|| self.positions.get(id).map(|mark| mark.path.clone()));
+        let is_wanted = log.is_some() || !found.outside;
+        let log = log.unwrap_or_else(|| found.path.clone());
+        let start =
+            Start { file: content.file.try_clone()?, id, packed: content.packed, at: 0, again: Vec::new(), log };
+        match relation {
+            Relation::Continues(original) => {
+                let keeps_name = found.outside || self.positions.logs().may_be_rotated(&found.path, &original.path);
+                let log = if keeps_name { original.path.clone() } else { start.log };
+                let start = Start { at: original.at, again: original.waiting.clone(), log, ..start };
+                self.follow(start, found, Some(original))
+            }
+            Relation::Precedes(original) => {
+                let mark = Mark::at_end(content, &original.path, self.seconds())?;
+                self.positions.put(Mark { stage: Stage::Rotated, ..mark });
+                if original.stage == Stage::Live {
+                    self.positions.move_to_stage(&original, Stage::Rotated);
+                }
+                Ok(Outcome::Decided)
+            }
+            Relation::Twin(original) => Ok(Outcome::Held(Obstacle::Twin(original))),
+            Relation::Unclear => Ok(Outcome::Undecided),
+            Relation::Unrelated if is_wanted => {
+                if start.log != found.path {
+                    self.close_empty_accounts(&start.log, files);
+                }
+                self.follow(start, found, None)
+            }
+            Relation::Unrelated => Ok(Outcome::Decided),
+        }
+    }
+
+    /// Starts reading a file. `original` is the file that it is a copy of.
+    fn follow(&mut self, start: Start, file: &FoundFile, original: Option<Mark>) -> io::Result<Outcome> {
         let id = start.id;
-        let original = start.original.clone();
         let begins = start.at == 0;
         tracing::debug!(source = self.job.source().spec.name, path = file.path, offset = start.at, "following a file");
         let mut follow = Follow::new(start, &file.path, &self.job, &mut self.gather)?;
-        follow.found = !file.outside;
+        follow.found = !file.outside && file.caught.is_none();
         // A copy continues its original, not a predecessor.
         follow.is_new = original.is_none() && (self.first || begins);
         if let Some(original) = original {
@@ -253,11 +450,10 @@ impl Watcher {
                 Some(truncated) if truncated.is_truncated() && truncated.read_to() == original.at => {
                     follow.replace(truncated, &self.job);
                     self.copies.insert(original.id, id);
+                    self.positions.pass_held(original.id, id);
                 }
                 // The original is gone, and the copy has the unread data.
-                Some(gone) if !gone.found && (gone.has_rest() || !gone.is_at_end()) => {
-                    drop(self.open.remove(&original.id));
-                }
+                Some(_) if self.positions.get(original.id) == Some(&original) => drop(self.open.remove(&original.id)),
                 None if self.seen.contains_key(&original.id) => drop(self.copies.insert(original.id, id)),
                 _ => {}
             }
@@ -265,14 +461,16 @@ impl Watcher {
         }
         follow.keep(self.seconds(), &mut self.positions)?;
         self.open.insert(id, follow);
-        Ok(())
+        Ok(Outcome::Decided)
     }
 
     /// Restarts truncated files: from scratch if a copy has their incomplete event, otherwise keeping that event.
-    fn resolve_truncated(&mut self) {
+    /// Returns whether there were any.
+    fn resolve_truncated(&mut self) -> bool {
         let truncated: Vec<FileId> =
             self.open.values().filter(|follow| follow.is_truncated()).map(|follow| follow.id).collect();
         let now = self.gather.clock();
+        let has_any = !truncated.is_empty();
         for id in truncated {
             let follow = self.open.get_mut(&id).expect("it was just seen");
             if !self.copies.contains_key(&id) && follow.is_unfinished() {
@@ -285,6 +483,7 @@ impl Watcher {
             follow.finish(&self.job, &mut self.gather);
             self.open.remove(&id);
         }
+        has_any
     }
 
     /// Links each newly opened file to the predecessor whose last event it may continue.
@@ -332,19 +531,37 @@ impl Watcher {
         }
     }
 
-    fn remember(&mut self, found: Files) {
+    fn remember(&mut self, found: &Files) {
         let mut before = std::mem::take(&mut self.seen);
         let now = self.now();
+        let seconds = self.seconds();
         for (id, file) in found {
             let size = file.size;
             let written = file.written;
-            let seen = match before.remove(&id) {
+            let has_name = file.caught.is_none();
+            if !file.outside {
+                self.positions.seen(*id, seconds);
+            }
+            let seen = match before.remove(id) {
                 Some(seen) if (seen.size, seen.written) == (size, written) => seen,
-                Some(seen) if seen.size == size => Seen { written, failed: false, ..seen },
-                Some(seen) => Seen { size, written, changed: now, failed: false, ..seen },
-                None => Seen { size, written, since: now, changed: now, failed: false },
+                Some(seen) if seen.size == size => Seen { written, obstacle: None, ..seen },
+                Some(seen) => Seen { size, written, changed: now, obstacle: None, ..seen },
+                None => Seen { size, written, since: now, changed: now, has_name, obstacle: None },
             };
-            self.seen.insert(id, seen);
+            self.seen.insert(*id, Seen { has_name, ..seen });
+        }
+    }
+
+    /// Watches the logs that are read to their end and closed, for as long as their accounts are open.
+    fn watch_closed_files(&mut self, found: &Files) {
+        let missing: BTreeSet<FileId> = self.missing.keys().map(|(id, _)| *id).collect();
+        let is_closed = |id: FileId| found.contains_key(&id) && !self.open.contains_key(&id);
+        self.arrivals.retain_files(|id| is_closed(id) || missing.contains(&id));
+        for (id, file) in found {
+            let is_live = self.positions.get(*id).is_some_and(|mark| mark.stage == Stage::Live && !mark.packed);
+            if is_live && is_closed(*id) && !self.is_changed(*id, file) {
+                self.arrivals.watch_file(*id, file);
+            }
         }
     }
 }

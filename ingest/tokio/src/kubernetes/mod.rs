@@ -52,8 +52,26 @@ pub(crate) struct Container {
 }
 
 impl Container {
+    /// Returns the container of a file in the kubelet's `pods`, or of a link to one in its `containers`.
+    pub(crate) fn of_log(path: &str) -> Option<Container> {
+        let of_target = || Container::of_path(std::fs::read_link(path).ok()?.to_str()?);
+        Container::of_path(path).or_else(of_target).or_else(|| Container::of_link_name(path))
+    }
+
+    /// Parses `…/POD_NAMESPACE_CONTAINER-ID.log`, which is all that is left of a deleted link. It lacks the pod's uid.
+    fn of_link_name(path: &str) -> Option<Container> {
+        let (names, id) = Path::new(path).file_stem()?.to_str()?.rsplit_once('-')?;
+        let [pod_name, namespace, name] = names.split('_').collect::<Vec<_>>()[..] else { return None };
+        let is_id = id.len() == 64 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
+        if !is_id || ![namespace, pod_name, name].into_iter().all(is_name) {
+            return None;
+        }
+        let pod = Pod { namespace: namespace.to_owned(), name: pod_name.to_owned(), uid: String::new() };
+        Some(Container { pod, name: name.to_owned() })
+    }
+
     /// Parses `…/NAMESPACE_POD_UID/CONTAINER/FILE`. None of the names can contain an underscore.
-    pub(crate) fn of_path(path: &str) -> Option<Container> {
+    fn of_path(path: &str) -> Option<Container> {
         let mut directories = Path::new(path).parent()?.iter().rev().map(|directory| directory.to_str());
         let name = directories.next()??;
         let pod = directories.next()??;
@@ -73,7 +91,8 @@ impl Container {
             ("k8s.pod.uid", &self.pod.uid),
             ("k8s.container.name", &self.name),
         ];
-        let of_path = of_path.into_iter().map(|(name, value)| (name.to_owned(), value.clone()));
+        let known = of_path.into_iter().filter(|(_, value)| !value.is_empty());
+        let of_path = known.map(|(name, value)| (name.to_owned(), value.clone()));
         of_path.chain(details.iter().cloned()).collect()
     }
 }

@@ -1,5 +1,7 @@
 //! Tests that all data from sockets and files arrives exactly once, and that dropped data is counted.
 
+#[cfg(test)]
+mod accounts;
 mod busy;
 mod file;
 mod forward;
@@ -25,7 +27,7 @@ use vigil_ingest::{
     Counts, CountsSnapshot, DecoderConfig, Format, InputKind, Listen, Source, Sources, Spec, Transport,
 };
 use vigil_ingest_tokio::{Intake, NotStored, Running, Submitted, start};
-use vigil_model::{Records, Timestamp, Value};
+use vigil_model::{Record, Records, Timestamp, Value};
 
 /// Number of events sent through each input.
 pub(crate) const EVENTS: usize = 10_000;
@@ -33,6 +35,7 @@ pub(crate) const EVENTS: usize = 10_000;
 /// A test intake that stores events unless it is paused or set to refuse. Its clock can be advanced.
 pub(crate) struct RecordingIntake {
     records: Arc<Mutex<Vec<Records>>>,
+    lines: Arc<AtomicUsize>,
     held: watch::Sender<bool>,
     refuses: Arc<AtomicBool>,
     pub(crate) fails_to_sync: AtomicBool,
@@ -48,6 +51,7 @@ impl RecordingIntake {
         let (held, _) = watch::channel(false);
         Arc::new(RecordingIntake {
             records: Arc::default(),
+            lines: Arc::default(),
             held,
             refuses: Arc::default(),
             fails_to_sync: AtomicBool::new(false),
@@ -100,7 +104,7 @@ impl RecordingIntake {
     pub(crate) fn texts(&self, name: &str) -> BTreeMap<String, usize> {
         let mut texts = BTreeMap::new();
         for records in self.records.lock().expect("no thread panicked").iter() {
-            for record in records.iter().flatten() {
+            for record in records.iter().flatten().filter(is_line) {
                 if let Some(Value::Str(text)) = record.get(name) {
                     *texts.entry(text.to_owned()).or_default() += 1;
                 }
@@ -110,7 +114,7 @@ impl RecordingIntake {
     }
 
     pub(crate) fn count(&self) -> usize {
-        self.records.lock().expect("no thread panicked").iter().map(Records::len).sum()
+        self.lines.load(Ordering::SeqCst)
     }
 
     /// Waits until `count` events have arrived.
@@ -132,6 +136,7 @@ impl Intake for RecordingIntake {
     fn submit(&self, class: vigil_model::Class, records: Records) -> Submitted {
         assert_eq!(class, vigil_model::Class::Logs, "sockets and files carry logs");
         let kept = Arc::clone(&self.records);
+        let lines = Arc::clone(&self.lines);
         let waiting = Arc::clone(&self.waiting);
         let mut held = self.held.subscribe();
         let refuses = Arc::clone(&self.refuses);
@@ -142,7 +147,9 @@ impl Intake for RecordingIntake {
             if refuses.load(Ordering::Relaxed) {
                 return Err(NotStored::Refused("the store is broken".into()));
             }
+            let count = records.iter().flatten().filter(is_line).count();
             kept.lock().expect("no thread panicked").push(records);
+            lines.fetch_add(count, Ordering::SeqCst);
             Ok(())
         })
     }
@@ -163,6 +170,11 @@ impl Intake for RecordingIntake {
     fn instant(&self) -> Instant {
         Instant::now() + Duration::from_millis(self.ahead.load(Ordering::Relaxed))
     }
+}
+
+/// Tells what was read from the reports of gaps, which the tests in `accounts` check.
+fn is_line(record: &Record<'_>) -> bool {
+    record.get("event.dataset") != Some(Value::Str("file.problem"))
 }
 
 /// Waits for a condition, with a timeout generous enough for a busy machine.

@@ -276,12 +276,13 @@ async fn a_rewritten_report_is_not_a_copy_of_the_previous_one() {
     let state = files.state().join("it.json");
     let is_known = || {
         kept.skip(Duration::from_millis(90));
-        fs::read_to_string(&state).is_ok_and(|text| !text.contains("\"files\":[]"))
+        let positions = fs::read(&state).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
+        positions.is_some_and(|positions: serde_json::Value| positions["files"][0]["at"].as_u64() > Some(0))
     };
     for (n, failures) in [(1, 222), (2, 333), (3, 333)] {
         until(is_known, || "it is not known".to_owned()).await;
         File::create(files.path("report.log")).expect("ours");
-        // The file is forgotten as soon as it is seen to be empty.
+        // Its position is forgotten as soon as it is seen to be empty.
         until(|| !is_known(), || "it is still known".to_owned()).await;
         files.append("report.log", &report(failures));
         kept.soon(3 + 3 * n).await;

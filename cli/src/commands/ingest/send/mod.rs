@@ -29,6 +29,8 @@ const FLUSH_BYTES_LEAST: usize = vigil_model::limits::BODY_BYTES_MAX;
 pub(super) struct Sender {
     client: Client,
     query: Vec<(&'static str, String)>,
+    /// Whether events get the name of their file. A single file needs none.
+    names_files: bool,
     packs: bool,
     time_limit: Duration,
     run: String,
@@ -112,6 +114,7 @@ impl Sender {
         Sender {
             client,
             query,
+            names_files: args.files.len() > 1,
             packs,
             time_limit: args.retry_for,
             run,
@@ -229,7 +232,10 @@ impl Sender {
 
     fn attempt(&mut self, request: &Request<'_>) -> Attempt {
         let Request { batch, key, body, packed, is_retry } = *request;
+        let file = crate::output::one_line(&batch.file);
         let mut headers = vec![("content-type", batch.content_type), ("idempotency-key", key)];
+        // Earlier releases ignore a header, but would refuse a parameter.
+        headers.extend(self.names_files.then_some(("x-vigil-file", &*file)));
         if is_retry && body.len() >= ASK_FIRST_BYTES_LEAST {
             // A proxy that hangs up during a large upload can deliver its 413 only if it is asked first.
             headers.push(("expect", "100-continue"));

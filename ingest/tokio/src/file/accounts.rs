@@ -1,0 +1,169 @@
+//! Brings every file to one of two ends: it is read to its end, or its gap is reported.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::io::ErrorKind;
+use std::time::{Duration, Instant};
+
+use vigil_ingest::Writer;
+
+use super::find::{self, Files, FoundFile};
+use super::follow::Follow;
+use super::gap::Gap;
+use super::mark::{FileId, Mark, Stage};
+use super::scan::COPIED_WITHIN;
+use super::{Watcher, names, open};
+
+/// How long a file must be missing before it counts as gone. A scan can overlook one that is being renamed.
+const MISSING_FOR: Duration = Duration::from_secs(5);
+/// How long a gap stays a warning of the node.
+const WARN_SECONDS: i64 = 60 * 60;
+
+/// Since when each file is missing. Truncated files share their id with their successors, but not their mark's time.
+pub(super) type Missing = BTreeMap<(FileId, i64), Instant>;
+
+impl Watcher {
+    /// Returns the files whose account is open, although they are neither found nor being read.
+    pub(super) fn missing_marks(&self, found: &Files) -> Vec<Mark> {
+        let is_gone = |mark: &&Mark| !found.contains_key(&mark.id) && !self.open.contains_key(&mark.id);
+        let marks = self.positions.known().filter(is_gone).chain(self.positions.displaced());
+        marks.filter(|mark| mark.stage != Stage::Closed).cloned().collect()
+    }
+
+    /// Notes which files may still get lines.
+    pub(super) fn update_stages(&mut self, found: &Files) {
+        let filled = found.iter().filter(|(_, file)| file.size > 0);
+        let holders: BTreeMap<&str, FileId> = filled.map(|(id, file)| (file.path.as_str(), *id)).collect();
+        for (id, file) in found {
+            let Some(mark) = self.positions.get(*id) else { continue };
+            let is_replaced = holders.get(mark.path.as_str()).is_some_and(|holder| holder != id);
+            let stage = match mark.stage {
+                _ if is_replaced && file.size == mark.at => Stage::Rotated,
+                Stage::Rotated if file.path != mark.path && file.size <= mark.size => Stage::Rotated,
+                _ => Stage::Live,
+            };
+            self.positions.set_stage(*id, stage);
+        }
+        self.retire_open_files(|id| found.contains_key(&id));
+    }
+
+    /// Notes which of the open files that scans no longer find have been read to their end.
+    pub(super) fn retire_open_files(&mut self, is_found: impl Fn(FileId) -> bool) {
+        for follow in self.open.values().filter(|follow| !is_found(follow.id) && follow.is_complete()) {
+            self.positions.set_stage(follow.id, Stage::Rotated);
+        }
+    }
+
+    /// Gives up a file that is idle at its end. If it can be found again, it is watched from now on.
+    pub(super) fn leave_idle(&mut self, follow: &Follow) {
+        if follow.is_complete() || !self.is_in_reach(follow.id) {
+            return self.positions.set_stage(follow.id, Stage::Rotated);
+        }
+        // Otherwise the next scan watches it.
+        if let Ok(metadata) = follow.content().file.metadata()
+            && metadata.len() == follow.read_to()
+        {
+            self.arrivals.watch_file(follow.id, &FoundFile::new(follow.path(), &metadata));
+        }
+    }
+
+    /// Looks for missing files in the directories next to their logs, and remembers where rotation has put them.
+    pub(super) fn look_for_olddirs(&mut self, missing: &[Mark]) {
+        let mut by_directory: BTreeMap<String, Vec<(&Mark, String)>> = BTreeMap::new();
+        // An earlier release has left a mark for every file that it ever read.
+        let is_sought = |mark: &&Mark| mark.stage != Stage::Unrecorded || fs::metadata(&mark.path).is_ok();
+        for mark in missing.iter().filter(is_sought) {
+            if let Some((directory, name)) = self.positions.logs().place(&mark.path) {
+                by_directory.entry(directory.to_owned()).or_default().push((mark, name.to_owned()));
+            }
+        }
+        for (directory, marks) in by_directory {
+            for near in find::directories_near(&directory) {
+                self.look_in(&near, &marks);
+            }
+        }
+    }
+
+    fn look_in(&mut self, directory: &str, marks: &[(&Mark, String)]) {
+        let is_candidate = |name: &str, _| marks.iter().any(|(_, log)| names::is_rotated_log(name, log));
+        for file in find::within(directory, is_candidate).values() {
+            for (mark, log) in marks.iter().filter(|(_, log)| names::is_rotated_log(&file.path, log)) {
+                // A directory with a log of the same name belongs to that one.
+                let has_own_log = fs::symlink_metadata(format!("{directory}/{log}")).is_ok();
+                if has_own_log || self.positions.logs().olddir(&mark.path) == Some(directory) {
+                    continue;
+                }
+                // If the file cannot be read, its gap is reported.
+                if self.handle_of(file).and_then(|file| open::is_same_or_copy(&file, mark)).is_ok_and(|is_it| is_it) {
+                    self.positions.found_olddir(&mark.path, directory);
+                }
+            }
+        }
+    }
+
+    /// Closes the accounts of files that stay missing. `undecided` are the paths that may yet turn out to be copies.
+    pub(super) fn close_accounts(&mut self, found: &Files, undecided: &BTreeSet<String>) {
+        let now = self.now();
+        let earlier = std::mem::take(&mut self.missing);
+        for mark in self.missing_marks(found) {
+            let key = (mark.id, mark.written);
+            let since = earlier.get(&key).copied().unwrap_or(now);
+            let patience = if self.may_turn_up(&mark, undecided) { COPIED_WITHIN } else { MISSING_FOR };
+            if now - since < patience {
+                self.missing.insert(key, since);
+            } else {
+                self.close_account(&mark);
+            }
+        }
+    }
+
+    fn may_turn_up(&self, mark: &Mark, undecided: &BTreeSet<String>) -> bool {
+        let may_be_copy = |path: &String| *path == mark.path || self.positions.logs().may_be_rotated(path, &mark.path);
+        let is_inaccessible = || fs::metadata(&mark.path).is_err_and(|error| error.kind() != ErrorKind::NotFound);
+        self.next_to_open.is_some() || undecided.iter().any(may_be_copy) || is_inaccessible()
+    }
+
+    /// Notes that an unknown rotated file of this log is being read. If an empty one is missing, it has become that.
+    pub(super) fn close_empty_accounts(&mut self, log: &str, found: &Files) {
+        for mark in self.missing_marks(found).iter().filter(|mark| mark.is_empty() && mark.path == log) {
+            self.positions.move_to_stage(mark, Stage::Closed);
+        }
+    }
+
+    fn close_account(&mut self, mark: &Mark) {
+        let is_followed = self.positions.logs().has(&mark.path) || self.globs.match_file(&mark.path);
+        let is_unchanged = self.positions.get(mark.id) == Some(mark) && self.arrivals.is_untouched(mark.id);
+        if is_followed
+            && !is_unchanged
+            && let Some(gap) = Gap::left_by(mark, self.seconds())
+        {
+            self.report(gap);
+        }
+        self.positions.move_to_stage(mark, Stage::Closed);
+    }
+
+    pub(super) fn report(&mut self, gap: Gap) {
+        tracing::warn!(source = self.job.source().spec.name, "{gap}");
+        self.job.note(&gap.to_string());
+        self.positions.add_gap(gap);
+    }
+
+    /// Adds an event for each gap that has none yet.
+    pub(super) fn write_gaps(&mut self) {
+        for gap in self.positions.unstored_gaps() {
+            let message = gap.to_string();
+            let mut writer = Writer::new(self.job.decoder_config(None));
+            writer.report(&gap.fields(&message), self.job.now(), &mut self.gather.batch);
+        }
+    }
+
+    /// Returns the warning about recent gaps.
+    pub(super) fn gap_warning(&mut self) -> Option<String> {
+        let (latest, count) = self.positions.gaps_since(self.seconds() - WARN_SECONDS)?;
+        Some(if count == 1 {
+            latest.to_string()
+        } else {
+            format!("{count} gaps in the last hour, the latest: {latest}")
+        })
+    }
+}

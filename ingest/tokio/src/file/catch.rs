@@ -1,0 +1,95 @@
+//! Holds files open from the first notice of them until a scan has dealt with them, which may be after their deletion.
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Instant;
+
+use super::find::{Files, FoundFile};
+use super::gap::Gap;
+use super::mark::FileId;
+use super::{GONE_AFTER, Watcher};
+
+/// Caught files take at most one descriptor for this many that the source may read at once.
+const CAUGHT_SHARE: usize = 4;
+
+/// A file that is open, but not yet being read.
+pub(super) struct Caught {
+    path: String,
+    file: Arc<File>,
+    since: Instant,
+}
+
+impl Watcher {
+    /// Acts on the notices of the file system.
+    pub(super) fn take_news(&mut self) {
+        let news = self.arrivals.take_news(&self.globs);
+        self.wants_scan |= news.calls_for_scan;
+        for path in news.missed {
+            // Rotation makes and removes files whose lines are elsewhere, and moves others to where scans find them.
+            let logs = self.positions.logs();
+            if !logs.has_rotated(&path) && logs.olddir(&path).is_none() {
+                self.report(Gap { path, offset: 0, bytes: 0, found: self.seconds() });
+            }
+        }
+        let room = self.open_max.load(Ordering::Relaxed).div_ceil(CAUGHT_SHARE);
+        let since = self.now();
+        let confinement = self.job.source().spec.confinement.as_ref();
+        let mut catch = |path: &str| {
+            if self.caught.len() >= room {
+                return false;
+            }
+            match FoundFile::open_at(path, confinement).and_then(identified) {
+                Ok((id, file)) => {
+                    self.caught.entry(id).or_insert(Caught { path: path.to_owned(), file: Arc::new(file), since });
+                    true
+                }
+                // The notice of its removal follows. A scan reports any other error.
+                Err(error) => error.kind() != ErrorKind::NotFound,
+            }
+        };
+        for path in &news.woken {
+            catch(path);
+        }
+        // What rotation makes is a copy, or was open under its earlier name.
+        self.arrivals.offer_new_files(|path| self.positions.logs().has_rotated(path) || catch(path));
+    }
+
+    /// Adds the caught files that the scan has not found under any name.
+    pub(super) fn add_caught(&mut self, found: &mut Files) {
+        self.caught.retain(|id, _| !self.open.contains_key(id));
+        for (id, Caught { path, file, .. }) in &self.caught {
+            match file.metadata() {
+                Ok(metadata) => {
+                    let caught = Some(Arc::clone(file));
+                    found.entry(*id).or_insert_with(|| FoundFile { caught, ..FoundFile::new(path, &metadata) });
+                }
+                Err(error) => self.job.note(&format!("{path}: {error}")),
+            }
+        }
+    }
+
+    /// Lets go of the files that are being read or have a name. Reports those that got no turn in time.
+    pub(super) fn release_caught(&mut self, found: &Files) {
+        let now = self.now();
+        for (id, caught) in std::mem::take(&mut self.caught) {
+            let Some(file) = found.get(&id).filter(|_| !self.open.contains_key(&id)) else { continue };
+            let is_marked = self.positions.get(id).is_some();
+            let has_name = file.caught.is_none();
+            if has_name && is_marked && !self.is_changed(id, file) {
+                continue;
+            }
+            if now - caught.since < GONE_AFTER {
+                self.caught.insert(id, caught);
+            } else if !has_name && !is_marked && file.size > 0 {
+                self.report(Gap { path: caught.path, offset: 0, bytes: file.size, found: self.seconds() });
+            }
+        }
+    }
+}
+
+fn identified(file: File) -> io::Result<(FileId, File)> {
+    let metadata: fs::Metadata = file.metadata()?;
+    Ok((FileId::of(&metadata), file))
+}

@@ -1,0 +1,233 @@
+//! Single histories whose outcome is exact, where the oracle would also accept a gap or needs more than lines.
+
+use std::fs;
+use std::io::Write;
+use std::path::PathBuf;
+
+use tempfile::TempDir;
+use vigil_ingest::{Format, InputKind, Kubernetes, Spec};
+
+use super::reader::{Clock, Reader};
+use super::rotate::{Compress, Disk, Method, OldDir, Style, open};
+use super::world::{Setup, Step, World};
+use super::{judge, play};
+use crate::lines;
+
+/// Plays a history of one log. Returns how many of its lines are missing, and the offset and size of each gap.
+fn outcome(method: Method, compress: Compress, olddir: OldDir, steps: &[Step]) -> (usize, Vec<(u64, u64)>) {
+    let styles = vec![Style { method, compress, olddir, dateext: false, keep: 9 }];
+    let world = play(&Setup { styles, format: Format::Detect, matches_rotated_names: false }, steps);
+    assert_eq!(judge::verdict(&world), Ok(()));
+    let written: usize = world.writers.iter().map(|writer| writer.lines.len()).sum();
+    let store = world.reader.store.lock().unwrap();
+    (written - store.messages.len(), store.gaps.iter().map(|gap| (gap.offset, gap.bytes)).collect())
+}
+
+const ROTATE: Step = Step::Rotate(0, usize::MAX);
+const WRITE: Step = Step::Write(0, 20);
+
+#[test]
+fn a_log_that_is_compressed_while_the_node_is_down_is_read_once() {
+    for method in [Method::Create, Method::CopyTruncate] {
+        for grown in [0, 20] {
+            let steps = [WRITE, Step::Poll(2), Step::Stop, Step::Write(0, grown), ROTATE, WRITE];
+            assert_eq!(outcome(method, Compress::AtOnce, OldDir::None, &steps), (0, vec![]));
+        }
+    }
+}
+
+#[test]
+fn rotated_files_are_found_in_a_directory_next_to_the_log() {
+    for method in [Method::Create, Method::CopyTruncate] {
+        for compress in [Compress::Never, Compress::AtOnce] {
+            let steps = [WRITE, Step::Poll(2), Step::Stop, WRITE, ROTATE, WRITE, ROTATE, WRITE];
+            assert_eq!(outcome(method, compress, OldDir::Near, &steps), (0, vec![]));
+        }
+    }
+}
+
+#[test]
+fn a_log_that_is_moved_out_of_reach_leaves_one_gap() {
+    let steps = [Step::Write(0, 1), Step::Poll(1), Step::Stop, WRITE, ROTATE, WRITE];
+    // The second line was still waiting for a stack trace.
+    assert_eq!(outcome(Method::Create, Compress::Never, OldDir::Far, &steps), (21, vec![(61, 66)]));
+}
+
+#[test]
+fn a_busy_log_that_is_truncated_without_a_copy_in_reach_leaves_a_gap_and_a_quiet_one_does_not() {
+    let busy = [Step::Write(0, 1), Step::Poll(2), WRITE, ROTATE];
+    assert_eq!(outcome(Method::CopyTruncate, Compress::Never, OldDir::Far, &busy), (20, vec![(127, 0)]));
+    let quiet = [WRITE, Step::Wait(3), ROTATE];
+    assert_eq!(outcome(Method::CopyTruncate, Compress::Never, OldDir::Far, &quiet), (0, vec![]));
+}
+
+#[test]
+fn the_last_words_of_an_idle_pod_are_read() {
+    let steps = [Step::StartPod, Step::Wait(400), Step::Write(1, 1), Step::Poll(1), Step::DeletePod(1)];
+    assert_eq!(outcome(Method::Create, Compress::Never, OldDir::None, &steps), (0, vec![]));
+}
+
+#[test]
+fn an_idle_pod_that_is_deleted_leaves_no_gap() {
+    let steps = [Step::StartPod, Step::Wait(400), Step::DeletePod(1)];
+    assert_eq!(outcome(Method::Create, Compress::Never, OldDir::None, &steps), (0, vec![]));
+}
+
+#[test]
+fn a_gap_is_a_warning_for_an_hour_even_across_a_restart() {
+    let style =
+        Style { method: Method::Create, compress: Compress::Never, olddir: OldDir::Far, dateext: false, keep: 9 };
+    let mut world = World::new(&Setup { styles: vec![style], format: Format::Lines, matches_rotated_names: false });
+    let mut warning_after = |steps: &[Step]| {
+        steps.iter().for_each(|step| world.perform(*step));
+        world.reader.counts.unread_paths().unwrap_or_default()
+    };
+    let gap = "app.log was deleted, moved or truncated after 61 bytes were read";
+    assert!(warning_after(&[Step::Stop, WRITE, ROTATE, Step::Start, Step::Wait(10)]).contains(gap));
+    assert!(warning_after(&[Step::Stop, Step::Start, Step::Wait(1)]).contains(gap));
+    assert!(!warning_after(&[Step::Stall(3_600), Step::Wait(3)]).contains(gap));
+}
+
+/// A directory and a reader, for histories that the oracle's steps cannot express.
+struct Scene {
+    reader: Reader,
+    disk: Disk,
+    root: TempDir,
+}
+
+impl Scene {
+    fn new() -> Scene {
+        let root = super::directory();
+        let clock = Clock::default();
+        fs::create_dir(root.path().join("logs")).unwrap();
+        Scene { reader: Reader::new(&root.path().join("state"), &clock), disk: Disk::new(root.path(), &clock), root }
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.root.path().join("logs").join(name)
+    }
+
+    fn write(&mut self, name: &str, bytes: impl AsRef<[u8]>) {
+        let file = self.disk.create(&self.path(name));
+        self.disk.append(&file, bytes.as_ref());
+    }
+
+    fn spec(&self, glob: &str) -> Spec {
+        Spec { paths: vec![self.path(glob).display().to_string()], ..crate::spec(InputKind::File, None) }
+    }
+
+    fn start(&mut self, spec: Spec) {
+        self.reader.start(crate::source(spec, Format::Lines));
+        self.reader.run_for(6);
+    }
+
+    /// Returns the numbers of lines and of gaps, once the reader has caught up.
+    fn finish(&mut self) -> (usize, usize) {
+        self.reader.run_for(30);
+        self.reader.stop();
+        let store = self.reader.store.lock().unwrap();
+        (store.messages.len(), store.gaps.len())
+    }
+}
+
+#[test]
+fn two_files_with_equal_lines_are_two() {
+    let mut scene = Scene::new();
+    scene.write("first.log", lines(0..20));
+    scene.write("second.log", lines(0..20));
+    scene.start(scene.spec("*.log"));
+    for name in ["first.log", "second.log"] {
+        fs::remove_file(scene.path(name)).unwrap();
+    }
+    scene.reader.run_for(3);
+    scene.write("third.log", lines(0..20));
+    assert_eq!(scene.finish(), (60, 0));
+}
+
+#[test]
+fn a_log_of_the_same_name_in_another_directory_is_no_copy() {
+    let mut scene = Scene::new();
+    scene.write("a/0.log", lines(0..1));
+    scene.start(scene.spec("*/0.log"));
+    fs::remove_dir_all(scene.path("a")).unwrap();
+    scene.write("b/0.log", lines(0..1));
+    assert_eq!(scene.finish(), (2, 0));
+}
+
+#[test]
+fn one_second_jobs_are_read_among_thousands_of_pods() {
+    let mut scene = Scene::new();
+    (0..2_500).for_each(|pod| fs::create_dir_all(scene.path(&format!("idle-{pod}/main"))).unwrap());
+    scene.reader.start(crate::source(scene.spec("*/*/*.log"), Format::Lines));
+    for job in 0..2 {
+        fs::create_dir(scene.path(&format!("job-{job}"))).unwrap();
+        scene.reader.poll();
+        scene.write(&format!("job-{job}/main/0.log"), lines(job..job + 1));
+        scene.reader.run_for(1);
+        fs::remove_dir_all(scene.path(&format!("job-{job}"))).unwrap();
+    }
+    scene.reader.stop();
+    assert_eq!(scene.finish(), (2, 0));
+}
+
+#[test]
+fn compression_is_recognised_by_content() {
+    let mut xz = lzma_rust2::XzWriter::new(Vec::new(), lzma_rust2::XzOptions::with_preset(1)).unwrap();
+    xz.write_all(lines(0..30).as_bytes()).unwrap();
+    let mut scene = Scene::new();
+    scene.write("app.log", lines(0..20));
+    scene.write("packed.log", zstd::encode_all(lines(30..40).as_bytes(), 1).unwrap());
+    scene.start(scene.spec("*.log"));
+    scene.reader.stop();
+    scene.write("app.log.1.xz", xz.finish().unwrap());
+    fs::remove_file(scene.path("app.log")).unwrap();
+    scene.start(scene.spec("*.log"));
+    assert_eq!(scene.finish(), (40, 0));
+}
+
+#[test]
+fn files_that_come_back_with_other_inodes_are_not_read_again() {
+    let mut scene = Scene::new();
+    scene.write("app.log", lines(0..20));
+    scene.write("other.log.zst", zstd::encode_all(lines(20..40).as_bytes(), 1).unwrap());
+    scene.start(scene.spec("*"));
+    scene.reader.stop();
+    for name in ["app.log", "other.log.zst"] {
+        let modified = fs::metadata(scene.path(name)).unwrap().modified().unwrap();
+        fs::copy(scene.path(name), scene.path(".draft")).unwrap();
+        open(&scene.path(".draft")).set_modified(modified).unwrap();
+        fs::rename(scene.path(".draft"), scene.path(name)).unwrap();
+    }
+    scene.start(scene.spec("*"));
+    assert_eq!(scene.finish(), (40, 0));
+}
+
+#[test]
+fn excluded_files_are_neither_read_nor_missed() {
+    let mut scene = Scene::new();
+    for (name, range) in [("a/app.log", 0..1), ("a/debug.log", 1..3), ("b/app.log", 3..7)] {
+        scene.write(name, lines(range));
+    }
+    let exclude = vec!["debug.*".to_owned(), scene.path("b/*").display().to_string()];
+    scene.start(Spec { exclude, ..scene.spec("*/*.log") });
+    scene.write("a/debug.2.log", lines(7..15));
+    fs::remove_file(scene.path("a/debug.2.log")).unwrap();
+    assert_eq!(scene.finish(), (1, 0));
+}
+
+#[test]
+fn the_links_in_containers_get_the_fields_of_their_pods() {
+    let mut scene = Scene::new();
+    scene.write("pods/shop_web-0_2b/app/0.log", lines(0..1));
+    // The second name alone has to do, since its link does not lead to the kubelet's directory.
+    scene.write("elsewhere", lines(1..2));
+    fs::create_dir(scene.path("containers")).unwrap();
+    for (target, name) in [("pods/shop_web-0_2b/app/0.log", "web-0_shop_app"), ("elsewhere", "db-0_bank_main")] {
+        let link = scene.path(&format!("containers/{name}-{}.log", "0f".repeat(32)));
+        std::os::unix::fs::symlink(scene.path(target), link).unwrap();
+    }
+    let kubernetes = Some(Kubernetes { labels: false, api: None, service_account: String::new() });
+    scene.start(Spec { kubernetes, ..scene.spec("containers/*.log") });
+    scene.finish();
+    assert_eq!(Vec::from_iter(&scene.reader.store.lock().unwrap().pods), ["bank/db-0//main", "shop/web-0/2b/app"]);
+}

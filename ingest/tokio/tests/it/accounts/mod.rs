@@ -1,0 +1,122 @@
+//! The oracle of followed files: writers number their lines, under random rotations, pods, stops, kills and edits.
+//!
+//! Each line is stored once or lies in a reported gap, nothing else is stored, and no gap is reported where the reader
+//! can know that nothing was lost. Not verified: events of several lines, refusals by the node, a shortage of file
+//! descriptors, and changes of files in the middle of a scan.
+//!
+//! `VIGIL_SEED` is the first seed and `VIGIL_ROUNDS` their number. `TMPDIR` chooses another file system.
+
+mod examples;
+mod judge;
+mod logrotate;
+mod reader;
+mod rotate;
+mod world;
+
+use std::path::Path;
+
+use tempfile::TempDir;
+use vigil_ingest::Format;
+
+use rotate::{Compress, Method, OldDir, Style};
+use world::{Setup, Step, World};
+
+/// Creates a directory, in memory if possible: there, inodes do not depend on what other programs do.
+fn directory() -> TempDir {
+    let memory = Path::new("/dev/shm");
+    let in_memory = std::env::var_os("TMPDIR").is_none().then(|| tempfile::tempdir_in(memory).ok()).flatten();
+    in_memory.unwrap_or_else(|| tempfile::tempdir().unwrap())
+}
+
+struct Dice(blake3::OutputReader);
+
+impl Dice {
+    fn below(&mut self, end: usize) -> usize {
+        let mut bytes = [0; 4];
+        self.0.fill(&mut bytes);
+        u32::from_le_bytes(bytes) as usize % end
+    }
+
+    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.below(choices.len())]
+    }
+
+    fn style(&mut self) -> Style {
+        Style {
+            method: self.pick(&[Method::Create, Method::CopyTruncate]),
+            compress: self.pick(&[Compress::Never, Compress::AtOnce, Compress::Delayed]),
+            olddir: self.pick(&[OldDir::None, OldDir::None, OldDir::Near, OldDir::Far]),
+            dateext: self.pick(&[false, true]),
+            keep: self.pick(&[2, 4, 30]),
+        }
+    }
+
+    fn step(&mut self) -> Step {
+        let writer = self.below(60);
+        match self.below(100) {
+            0..32 => Step::Write(writer, self.pick(&[1, 1, 2, 8, 60])),
+            32..52 => Step::Rotate(writer, self.pick(&[1, 2, 99, 99])),
+            52..68 => Step::Poll(self.pick(&[1, 1, 2, 5])),
+            68..77 => Step::Wait(self.pick(&[1, 3, 3, 12])),
+            77..79 => Step::Stall(self.pick(&[3, 400])),
+            79..88 => Step::Start,
+            88..91 => Step::Stop,
+            91 => Step::Kill,
+            92 => Step::EditPaths,
+            93 => Step::EditLabels,
+            94..96 => Step::StartPod,
+            _ => Step::DeletePod(writer),
+        }
+    }
+}
+
+fn history(seed: u64) -> (Setup, Vec<Step>) {
+    let mut dice = Dice(blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof());
+    let styles = (0..=dice.below(2)).map(|_| dice.style()).collect();
+    let format = dice.pick(&[Format::Lines, Format::Detect]);
+    let setup = Setup { styles, format, matches_rotated_names: dice.pick(&[false, true]) };
+    (setup, (0..80).map(|_| dice.step()).collect())
+}
+
+fn play(setup: &Setup, steps: &[Step]) -> World {
+    let mut world = World::new(setup);
+    steps.iter().for_each(|step| world.perform(*step));
+    world.calm_down();
+    world
+}
+
+/// Leaves out ever smaller runs of steps, for as long as the history still fails.
+fn shrink(setup: &Setup, mut steps: Vec<Step>) -> Vec<Step> {
+    for length in [16, 8, 4, 2, 1, 1] {
+        let mut end = steps.len();
+        while end > 0 {
+            let start = end.saturating_sub(length);
+            let fewer = [&steps[..start], &steps[end..]].concat();
+            if judge::verdict(&play(setup, &fewer)).is_err() {
+                steps = fewer;
+            }
+            end = start;
+        }
+    }
+    steps
+}
+
+#[test]
+fn every_line_is_stored_once_or_lies_in_a_reported_gap() {
+    /// Shrinking costs as much as dozens of seeds.
+    const SHRUNK_MAX: usize = 5;
+    let number = |name, usual| std::env::var(name).map_or(usual, |text| text.parse::<u64>().unwrap());
+    let first = number("VIGIL_SEED", 0);
+    let mut failures = 0;
+    for seed in first..first + number("VIGIL_ROUNDS", 40) {
+        let (setup, steps) = history(seed);
+        let Err(fault) = judge::verdict(&play(&setup, &steps)) else { continue };
+        println!("VIGIL_SEED={seed}: {fault:.200}");
+        failures += 1;
+        if failures <= SHRUNK_MAX {
+            let steps = shrink(&setup, steps);
+            println!("  {setup:?}\n  {steps:?}\n  {:?}", judge::verdict(&play(&setup, &steps)));
+        }
+    }
+    assert_eq!(failures, 0);
+}
