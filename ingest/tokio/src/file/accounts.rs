@@ -7,12 +7,12 @@ use std::time::{Duration, Instant};
 
 use vigil_ingest::Writer;
 
-use super::find::{self, Files, FoundFile};
+use super::Watcher;
+use super::find::{Files, FoundFile};
 use super::follow::Follow;
 use super::gap::Gap;
 use super::mark::{FileId, Mark, Stage};
 use super::scan::COPIED_WITHIN;
-use super::{Watcher, names, open};
 
 /// How long a file must be missing before it counts as gone. A scan can overlook one that is being renamed.
 const MISSING_FOR: Duration = Duration::from_secs(5);
@@ -32,7 +32,7 @@ impl Watcher {
 
     /// Notes which files may still get lines.
     pub(super) fn update_stages(&mut self, found: &Files) {
-        let filled = found.iter().filter(|(_, file)| file.size > 0);
+        let filled = found.iter().filter(|(_, file)| file.size > 0 && file.caught.is_none());
         let holders: BTreeMap<&str, FileId> = filled.map(|(id, file)| (file.path.as_str(), *id)).collect();
         for (id, file) in found {
             let Some(mark) = self.positions.get(*id) else { continue };
@@ -67,40 +67,6 @@ impl Watcher {
         }
     }
 
-    /// Looks for missing files in the directories next to their logs, and remembers where rotation has put them.
-    pub(super) fn look_for_olddirs(&mut self, missing: &[Mark]) {
-        let mut by_directory: BTreeMap<String, Vec<(&Mark, String)>> = BTreeMap::new();
-        // An earlier release has left a mark for every file that it ever read.
-        let is_sought = |mark: &&Mark| mark.stage != Stage::Unrecorded || fs::metadata(&mark.path).is_ok();
-        for mark in missing.iter().filter(is_sought) {
-            if let Some((directory, name)) = self.positions.logs().place(&mark.path) {
-                by_directory.entry(directory.to_owned()).or_default().push((mark, name.to_owned()));
-            }
-        }
-        for (directory, marks) in by_directory {
-            for near in find::directories_near(&directory) {
-                self.look_in(&near, &marks);
-            }
-        }
-    }
-
-    fn look_in(&mut self, directory: &str, marks: &[(&Mark, String)]) {
-        let is_candidate = |name: &str, _| marks.iter().any(|(_, log)| names::is_rotated_log(name, log));
-        for file in find::within(directory, is_candidate).values() {
-            for (mark, log) in marks.iter().filter(|(_, log)| names::is_rotated_log(&file.path, log)) {
-                // A directory with a log of the same name belongs to that one.
-                let has_own_log = fs::symlink_metadata(format!("{directory}/{log}")).is_ok();
-                if has_own_log || self.positions.logs().olddir(&mark.path) == Some(directory) {
-                    continue;
-                }
-                // If the file cannot be read, its gap is reported.
-                if self.handle_of(file).and_then(|file| open::is_same_or_copy(&file, mark)).is_ok_and(|is_it| is_it) {
-                    self.positions.found_olddir(&mark.path, directory);
-                }
-            }
-        }
-    }
-
     /// Closes the accounts of files that stay missing. `undecided` are the paths that may yet turn out to be copies.
     pub(super) fn close_accounts(&mut self, found: &Files, undecided: &BTreeSet<String>) {
         let now = self.now();
@@ -123,7 +89,8 @@ impl Watcher {
         self.next_to_open.is_some() || undecided.iter().any(may_be_copy) || is_inaccessible()
     }
 
-    /// Notes that an unknown rotated file of this log is being read. If an empty one is missing, it has become that.
+    /// Notes that the log has got an unknown compressed file while the node was down. If an empty file is missing, it
+    /// has become that.
     pub(super) fn close_empty_accounts(&mut self, log: &str, found: &Files) {
         for mark in self.missing_marks(found).iter().filter(|mark| mark.is_empty() && mark.path == log) {
             self.positions.move_to_stage(mark, Stage::Closed);

@@ -12,6 +12,7 @@ use rustix::fs::inotify::{self, CreateFlags, ReadFlags, WatchFlags};
 
 use super::find::{FoundFile, Globs};
 use super::mark::{FileId, written};
+use super::names;
 use crate::limits::FILES_KNOWN_MAX;
 
 const CHANGES: WatchFlags =
@@ -31,8 +32,8 @@ pub(super) struct Arrivals {
     /// Closed files by the descriptor of their watch, and the reverse. A write removes the entries.
     sleepers: BTreeMap<i32, (FileId, String)>,
     untouched: BTreeMap<FileId, i32>,
-    /// New files and directories that have not been opened yet.
-    unopened: BTreeSet<String>,
+    /// New files and directories that have not been opened yet: their present paths, and those under which they came.
+    unopened: BTreeMap<String, String>,
 }
 
 /// What the notices have told.
@@ -40,6 +41,8 @@ pub(super) struct Arrivals {
 pub(super) struct News {
     /// Closed files that were written to.
     pub(super) woken: Vec<String>,
+    /// Closed files that were deleted without another write.
+    pub(super) deleted_untouched: Vec<FileId>,
     /// New files and directories that left before they were opened.
     pub(super) missed: Vec<String>,
     pub(super) calls_for_scan: bool,
@@ -65,7 +68,7 @@ impl Arrivals {
             directories: BTreeMap::new(),
             sleepers: BTreeMap::new(),
             untouched: BTreeMap::new(),
-            unopened: BTreeSet::new(),
+            unopened: BTreeMap::new(),
         }
     }
 
@@ -127,19 +130,20 @@ impl Arrivals {
         self.untouched.contains_key(&id)
     }
 
-    /// Offers each new file to `open`, which returns whether it has dealt with it.
-    pub(super) fn offer_new_files(&mut self, mut open: impl FnMut(&str) -> bool) {
-        self.unopened.retain(|path| !open(path));
+    /// Offers the present and the first path of each new file to `open`, which returns whether it has dealt with it.
+    pub(super) fn offer_new_files(&mut self, mut open: impl FnMut(&str, &str) -> bool) {
+        self.unopened.retain(|path, first_path| !open(path, first_path));
     }
 
-    /// Takes the notices so far.
+    /// Takes the notices so far. While the source was held up, a new file may have been rotated, compressed and deleted.
     pub(super) fn take_news(&mut self, globs: &Globs) -> News {
-        let notices = self.notices();
-        let arrived = notices.iter().filter(|notice| notice.flags.contains(ReadFlags::MOVED_TO));
-        let renamings: BTreeSet<u32> = arrived.map(|notice| notice.cookie).collect();
         let mut news = News::default();
         let mut new_directories = BTreeSet::new();
-        for Notice { watch, flags, cookie, path } in notices {
+        // The first paths of unopened files that are being renamed, by cookie.
+        let mut moving = BTreeMap::new();
+        // New compressed files, by the path of their original.
+        let mut packed = BTreeMap::new();
+        for Notice { watch, flags, cookie, path } in self.notices() {
             if flags.contains(ReadFlags::QUEUE_OVERFLOW) {
                 self.retain_files(|_| false);
                 news.calls_for_scan = true;
@@ -150,34 +154,47 @@ impl Arrivals {
             };
             let is_directory = flags.contains(ReadFlags::ISDIR);
             let is_wanted = if is_directory { globs.may_match_below(&path) } else { globs.match_file(&path) };
-            if !is_wanted {
-                continue;
-            }
-            news.calls_for_scan = true;
+            news.calls_for_scan |= is_wanted;
             if flags.intersects(ReadFlags::CREATE | ReadFlags::MOVED_TO) {
-                new_directories.extend(is_directory.then(|| path.clone()));
-                self.add_unopened(path);
-            } else if self.unopened.remove(&path) && !renamings.contains(&cookie) {
-                news.missed.push(path);
+                if let (original, true) = names::unpacked(&path) {
+                    packed.insert(original.to_owned(), path.clone());
+                }
+                if is_directory && is_wanted {
+                    new_directories.insert(path.clone());
+                }
+                if let Some(first_path) = moving.remove(&cookie).or_else(|| is_wanted.then(|| path.clone())) {
+                    self.add_unopened(path, first_path);
+                }
+            } else if let Some(first_path) = self.unopened.remove(&path) {
+                if flags.contains(ReadFlags::MOVED_FROM) {
+                    moving.insert(cookie, first_path);
+                } else if let Some(packed_path) = packed.remove(&path) {
+                    self.add_unopened(packed_path, first_path);
+                } else {
+                    news.missed.push(first_path);
+                }
             }
         }
+        news.missed.extend(moving.into_values());
         new_directories.iter().for_each(|directory| self.enter(directory, globs));
         news
     }
 
     fn take_notice_of_file(&mut self, watch: i32, flags: ReadFlags, news: &mut News) {
-        if flags.contains(ReadFlags::MODIFY)
-            && let Some((id, path)) = self.sleepers.remove(&watch)
-        {
-            self.untouched.remove(&id);
+        // Either notice ends the watch. After a deletion, another file may get the id.
+        let Some((id, path)) = self.sleepers.remove(&watch) else { return };
+        self.untouched.remove(&id);
+        if flags.contains(ReadFlags::MODIFY) {
             news.woken.push(path);
             news.calls_for_scan = true;
+        } else {
+            news.deleted_untouched.push(id);
         }
     }
 
-    fn add_unopened(&mut self, path: String) {
+    fn add_unopened(&mut self, path: String, first_path: String) {
         if self.unopened.len() < NOTICES_MAX {
-            self.unopened.insert(path);
+            self.unopened.insert(path, first_path);
         }
     }
 
@@ -193,7 +210,7 @@ impl Arrivals {
             if is_directory && globs.may_match_below(&path) {
                 self.enter(&path, globs);
             } else if globs.match_file(&path) {
-                self.add_unopened(path);
+                self.add_unopened(path.clone(), path);
             }
         }
     }

@@ -8,7 +8,8 @@ use std::time::Instant;
 
 use super::find::{Files, FoundFile};
 use super::gap::Gap;
-use super::mark::FileId;
+use super::mark::{FileId, Stage};
+use super::scan::Obstacle;
 use super::{GONE_AFTER, Watcher};
 
 /// Caught files take at most one descriptor for this many that the source may read at once.
@@ -17,7 +18,7 @@ const CAUGHT_SHARE: usize = 4;
 /// A file that is open, but not yet being read.
 pub(super) struct Caught {
     path: String,
-    file: Arc<File>,
+    pub(super) file: Arc<File>,
     since: Instant,
 }
 
@@ -26,23 +27,26 @@ impl Watcher {
     pub(super) fn take_news(&mut self) {
         let news = self.arrivals.take_news(&self.globs);
         self.wants_scan |= news.calls_for_scan;
+        for id in news.deleted_untouched {
+            self.positions.set_stage(id, Stage::Rotated);
+        }
         for path in news.missed {
-            // Rotation makes and removes files whose lines are elsewhere, and moves others to where scans find them.
-            let logs = self.positions.logs();
-            if !logs.has_rotated(&path) && logs.olddir(&path).is_none() {
+            // Rotation makes and removes files whose lines are elsewhere.
+            if !self.positions.logs().has_rotated(&path) {
                 self.report(Gap { path, offset: 0, bytes: 0, found: self.seconds() });
             }
         }
         let room = self.open_max.load(Ordering::Relaxed).div_ceil(CAUGHT_SHARE);
         let since = self.now();
         let confinement = self.job.source().spec.confinement.as_ref();
-        let mut catch = |path: &str| {
+        let mut catch = |path: &str, first_path: &str| {
             if self.caught.len() >= room {
                 return false;
             }
             match FoundFile::open_at(path, confinement).and_then(identified) {
                 Ok((id, file)) => {
-                    self.caught.entry(id).or_insert(Caught { path: path.to_owned(), file: Arc::new(file), since });
+                    let caught = Caught { path: first_path.to_owned(), file: Arc::new(file), since };
+                    self.caught.entry(id).or_insert(caught);
                     true
                 }
                 // The notice of its removal follows. A scan reports any other error.
@@ -50,10 +54,11 @@ impl Watcher {
             }
         };
         for path in &news.woken {
-            catch(path);
+            catch(path, path);
         }
         // What rotation makes is a copy, or was open under its earlier name.
-        self.arrivals.offer_new_files(|path| self.positions.logs().has_rotated(path) || catch(path));
+        let logs = self.positions.logs();
+        self.arrivals.offer_new_files(|path, first_path| logs.has_rotated(first_path) || catch(path, first_path));
     }
 
     /// Adds the caught files that the scan has not found under any name.
@@ -80,9 +85,10 @@ impl Watcher {
             if has_name && is_marked && !self.is_changed(id, file) {
                 continue;
             }
+            let is_twin = self.seen.get(&id).is_some_and(|seen| matches!(seen.obstacle, Some(Obstacle::Twin(_))));
             if now - caught.since < GONE_AFTER {
                 self.caught.insert(id, caught);
-            } else if !has_name && !is_marked && file.size > 0 {
+            } else if !has_name && !is_marked && !is_twin && file.size > 0 {
                 self.report(Gap { path: caught.path, offset: 0, bytes: file.size, found: self.seconds() });
             }
         }

@@ -16,9 +16,6 @@ use crate::error::SourceError;
 use crate::limits::FILES_KNOWN_MAX;
 use crate::open_confined;
 
-/// Maximum number of directories below a log's, and of those beside it, in which its rotated files are looked for.
-const NEAR_DIRECTORIES_MAX: usize = 128;
-
 /// Files by id, so that one with several names is read once.
 pub(super) type Files = BTreeMap<FileId, FoundFile>;
 
@@ -162,17 +159,6 @@ pub(super) fn within(directory: &str, is_wanted: impl Fn(&str, u64) -> bool) -> 
         }
     }
     found
-}
-
-/// Returns the directories directly below `directory`, and those beside it.
-pub(super) fn directories_near(directory: &str) -> Vec<String> {
-    let below = |parent: &Path| {
-        // Ignore errors: no glob asked for these directories.
-        let entries = fs::read_dir(parent).into_iter().flatten().flatten();
-        let directories = entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
-        directories.filter_map(|entry| entry.path().into_os_string().into_string().ok()).take(NEAR_DIRECTORIES_MAX)
-    };
-    Path::new(directory).ancestors().take(2).flat_map(below).filter(|near| near != directory).collect()
 }
 
 fn directories(pattern: &str) -> Vec<PathBuf> {

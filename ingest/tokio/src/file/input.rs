@@ -204,6 +204,10 @@ impl Content<'_> {
         self.bytes(0, length)
     }
 
+    pub(super) fn length(self) -> io::Result<u64> {
+        if self.packed { io::copy(&mut self.unpacked()?, &mut io::sink()) } else { Ok(self.file.metadata()?.len()) }
+    }
+
     /// Compares it with what was read from another file.
     pub(super) fn compare(self, mark: &Mark) -> io::Result<Likeness> {
         let tail = self.bytes(mark.at - mark.tail.length as u64, mark.tail.length)?;

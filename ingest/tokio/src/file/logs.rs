@@ -23,9 +23,6 @@ struct Log {
     name: String,
     /// Rotated files last modified before this time (nanoseconds since 1970) are not read.
     since: i64,
-    /// The other directory in which its rotated files were found.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    olddir: Option<String>,
 }
 
 /// The logs of one directory, each with its path as found. There may be thousands, and as many rotated files.
@@ -44,8 +41,7 @@ impl Logs {
         let real = real.as_deref().unwrap_or(path);
         let directory = Path::new(real).parent().and_then(Path::to_str).unwrap_or_default().to_owned();
         let since = self.0.get(path).map_or(now, |log| log.since);
-        let olddir = self.olddir(path).map(str::to_owned);
-        let log = Log { directory, name: names::file_name(real).to_owned(), since, olddir };
+        let log = Log { directory, name: names::file_name(real).to_owned(), since };
         if self.0.get(path) == Some(&log) {
             return false;
         }
@@ -70,7 +66,7 @@ impl Logs {
     /// Returns whether rotation may have given `path` to a file of `log`. Logs in other directories often have the
     /// same name, as those of pods do.
     pub(super) fn may_be_rotated(&self, path: &str, log: &str) -> bool {
-        let name = self.place(log).map_or_else(|| names::file_name(log), |(_, name)| name);
+        let name = self.0.get(log).map_or_else(|| names::file_name(log), |log| &log.name);
         if names::file_name(path) == name || !names::is_rotated(path, name) {
             return false;
         }
@@ -78,19 +74,10 @@ impl Logs {
         namesake == Path::new(log) || !self.has(&namesake.to_string_lossy())
     }
 
-    /// Returns the real directory and name of a log.
-    pub(super) fn place(&self, path: &str) -> Option<(&str, &str)> {
-        self.0.get(path).map(|log| (log.directory.as_str(), log.name.as_str()))
-    }
-
-    pub(super) fn olddir(&self, path: &str) -> Option<&str> {
-        self.0.get(path)?.olddir.as_deref()
-    }
-
-    pub(super) fn set_olddir(&mut self, path: &str, directory: &str) {
-        if let Some(log) = self.0.get_mut(path) {
-            log.olddir = Some(directory.to_owned());
-        }
+    /// Yields the logs that `path` is a rotated name of, in any directory.
+    pub(super) fn rotated_to(&self, path: &str) -> impl Iterator<Item = &str> {
+        let logs = self.0.iter().filter(move |(_, log)| names::is_rotated_log(path, &log.name));
+        logs.map(|(log, _)| log.as_str()).filter(move |log| self.may_be_rotated(path, log))
     }
 
     /// Excludes this log's rotated files that were last modified before `time`.
@@ -111,9 +98,7 @@ impl Logs {
     pub(super) fn by_directory(&self) -> BTreeMap<&str, Directory<'_>> {
         let mut directories: BTreeMap<&str, Directory<'_>> = BTreeMap::new();
         for (path, log) in &self.0 {
-            for directory in std::iter::once(&log.directory).chain(&log.olddir) {
-                directories.entry(directory).or_default().logs.push((path, log));
-            }
+            directories.entry(&log.directory).or_default().logs.push((path, log));
         }
         directories.values_mut().for_each(Directory::index);
         directories

@@ -48,7 +48,7 @@ pub(super) fn is_packed(name: &str) -> bool {
 }
 
 /// Strips a compression extension, and returns whether there was one.
-fn unpacked(name: &str) -> (&str, bool) {
+pub(super) fn unpacked(name: &str) -> (&str, bool) {
     let inner = [".gz", ".zst", ".xz"].into_iter().find_map(|extension| name.strip_suffix(extension));
     (inner.unwrap_or(name), inner.is_some())
 }

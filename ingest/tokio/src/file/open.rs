@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io;
 
 use super::find::FoundFile;
-use super::input::{self, Content, Likeness};
+use super::input::{Content, Likeness};
 use super::logs::Logs;
 use super::mark::{FileId, HEAD_BYTES, Mark, SECOND, Stage};
 use super::positions::Positions;
@@ -46,7 +46,7 @@ pub(super) struct Unknown<'f> {
 pub(super) enum Relation {
     /// It has everything that was read from a vanished or truncated file, and maybe more.
     Continues(Mark),
-    /// It is an earlier copy of such a file, and has only what was read.
+    /// It is an earlier copy of such a file, and ends before that one's position.
     Precedes(Mark),
     /// All of its content is in this file. It waits, because rotation copies first and truncates or removes afterwards.
     Twin(FileId),
@@ -145,17 +145,21 @@ impl Unknown<'_> {
     /// Compares the file with those that still exist. One with a rotated name is compared even if it does not grow,
     /// because the original may be truncated much later, or never if the copy was made by hand.
     fn among_present(&self, head: &[u8], positions: &Positions, others: &impl Others) -> io::Result<Relation> {
-        let is_derived = self.found.outside || self.found.log.is_some() || self.content.packed;
-        if !is_derived && self.activity != Activity::Growing {
-            return Ok(Relation::Unrelated);
-        }
+        let is_suspect = self.found.outside || self.found.log.is_some() || self.activity == Activity::Growing;
+        let may_be_derived = |mark: &&Mark| {
+            is_suspect || self.content.packed && (self.is_rotated_from(mark) || !others.is_found(mark.id))
+        };
         let resembles = |mark: &&Mark| {
             let is_cut_short = head.len() < mark.head.length && self.is_rotated_from(mark);
             !mark.packed && (is_cut_short || mark.begins_like(head) && mark.may_be_called(&self.found.path))
         };
-        let resembling = positions.known().filter(resembles).map(|mark| mark.id);
+        let resembling = positions.known().filter(may_be_derived).filter(resembles).map(|mark| mark.id);
         // Nothing may have been read yet of the log's current file.
-        let current = self.found.log.as_deref().and_then(|log| others.holder(log));
+        let logs = match &self.found.log {
+            Some(log) => vec![log.as_str()],
+            None => self.logs.rotated_to(&self.found.path).collect(),
+        };
+        let current = logs.into_iter().filter_map(|log| others.holder(log));
         for id in resembling.chain(current) {
             if id == self.id || !(others.is_found(id) || others.is_open(id)) {
                 continue;
@@ -185,15 +189,4 @@ impl Unknown<'_> {
         }
         Ok(Relation::Unrelated)
     }
-}
-
-/// Returns whether `file` is the marked one under another name, or a copy of it.
-pub(super) fn is_same_or_copy(file: &File, mark: &Mark) -> io::Result<bool> {
-    if FileId::of(&file.metadata()?) == mark.id && mark.is_of(file)? {
-        return Ok(true);
-    }
-    let content = Content { file, packed: input::is_packed(file)? };
-    let head = content.first_bytes(HEAD_BYTES)?;
-    let is_alike = mark.begins_like(&head) || head.len() < mark.head.length && mark.opens_like(&head);
-    Ok(!mark.packed && is_alike && !matches!(content.compare(mark)?, Likeness::Different))
 }

@@ -13,6 +13,7 @@ use super::find::{FoundFile, Globs};
 use super::gap::Gap;
 use super::logs::Logs;
 use super::mark::{FileId, Mark, SECOND, Stage, written};
+use super::reading::Span;
 use crate::error::SourceError;
 use crate::limits::FILES_KNOWN_MAX;
 
@@ -135,12 +136,6 @@ impl Positions {
         self.dirty |= self.logs.found(path, now);
     }
 
-    /// Records that a log's rotated files are in another directory.
-    pub(super) fn found_olddir(&mut self, path: &str, directory: &str) {
-        self.logs.set_olddir(path, directory);
-        self.dirty = true;
-    }
-
     /// Returns the inodes of all known files.
     pub(super) fn inodes(&self) -> BTreeSet<u64> {
         self.known.keys().map(|id| id.inode()).collect()
@@ -189,9 +184,13 @@ impl Positions {
 
     /// Like [`Positions::set_stage`], for a mark that may have been displaced.
     pub(super) fn move_to_stage(&mut self, mark: &Mark, stage: Stage) {
-        let mut marks = self.known.get_mut(&mark.id).into_iter().chain(&mut self.truncated);
-        if let Some(mark) = marks.find(|other| *other == mark) {
-            mark.stage = stage;
+        self.replace(mark, Mark { stage, ..mark.clone() });
+    }
+
+    fn replace(&mut self, old: &Mark, new: Mark) {
+        let mut marks = self.known.get_mut(&old.id).into_iter().chain(&mut self.truncated);
+        if let Some(mark) = marks.find(|mark| *mark == old) {
+            *mark = new;
             self.dirty = true;
         }
     }
@@ -252,13 +251,26 @@ impl Positions {
         self.dirty = true;
     }
 
+    /// Records that a copy with only the start of a file was found. `waiting` are the pending lines that it lacks.
+    pub(super) fn found_earlier_copy(&mut self, original: &Mark, waiting: Vec<Span>) {
+        // Whatever else was written between the copy and the truncation, rotation itself has destroyed.
+        let is_over = original.stage == Stage::Live && self.truncated.contains(original);
+        let stage = if is_over { Stage::Rotated } else { original.stage };
+        self.replace(original, Mark { waiting, stage, ..original.clone() });
+    }
+
     /// Freezes the saved position of file `id` until [`Positions::release`], because one of its events continues in
     /// file `next`. A restart then reads the whole event.
     pub(super) fn hold_back(&mut self, id: FileId, next: FileId) {
         self.pass_held(id, next);
         if let Some(mark) = self.known.get(&id) {
-            self.held_back.entry(id).or_insert_with(|| (mark.clone(), next));
+            self.hold(mark.clone(), next);
         }
+    }
+
+    /// Like [`Positions::hold_back`], for a position that the file has left already.
+    pub(super) fn hold(&mut self, mark: Mark, next: FileId) {
+        self.held_back.entry(mark.id).or_insert((mark, next));
     }
 
     /// Records that the event which continued in file `id` now continues in file `next`.
@@ -288,9 +300,11 @@ impl Positions {
             return Ok(());
         }
         self.forget();
+        let mut files: BTreeMap<&FileId, &Mark> = self.known.iter().collect();
+        files.extend(self.held_back.iter().map(|(id, (held, _))| (id, held)));
         let saved = Saved {
             globs: self.globs.clone(),
-            files: self.known.values().map(|mark| self.written(mark)).cloned().collect(),
+            files: files.into_values().cloned().collect(),
             truncated: self.truncated.clone(),
             logs: Some(self.logs.clone()),
             day_first: self.day_first,
@@ -299,10 +313,6 @@ impl Positions {
         vigil_os::replace(&self.path, &serde_json::to_vec(&saved)?, vigil_os::ORDINARY, Durability::Durable)?;
         self.dirty = false;
         Ok(())
-    }
-
-    fn written<'m>(&'m self, mark: &'m Mark) -> &'m Mark {
-        self.held_back.get(&mark.id).map_or(mark, |(held, _)| held)
     }
 
     /// Forgets the least recently seen files if there are too many.

@@ -37,6 +37,13 @@ struct PendingLine {
 /// Start and end offset of one or more lines in a file.
 pub(super) type Span = (u64, u64);
 
+/// Returns the parts of the spans before an offset, and those after it.
+pub(super) fn split_spans(spans: &[Span], at: u64) -> (Vec<Span>, Vec<Span>) {
+    let before = spans.iter().filter(|(from, _)| *from < at).map(|&(from, to)| (from, to.min(at)));
+    let after = spans.iter().filter(|(_, to)| *to > at).map(|&(from, to)| (from.max(at), to));
+    (before.collect(), after.collect())
+}
+
 /// Where reading can resume in a file of a given format.
 #[derive(Clone, Copy, PartialEq)]
 enum ResumePoint {

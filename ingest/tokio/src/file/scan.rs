@@ -1,6 +1,6 @@
 //! Scans for files to open, and links each to the predecessor whose event it may continue.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io;
 use std::path::Path;
@@ -11,6 +11,7 @@ use super::follow::{Follow, Predecessor};
 use super::input::{self, Content};
 use super::mark::{FileId, Mark, SECOND, Stage};
 use super::open::{Activity, Others, Relation, Start, Unknown};
+use super::reading::split_spans;
 use super::{SCAN, Watcher, names};
 
 /// How long a file that grows with another's content is treated as a possible copy in progress.
@@ -89,6 +90,9 @@ impl Watcher {
     pub(super) fn scan(&mut self) {
         self.wants_scan = false;
         let mut found = self.find_matches();
+        let truncated = self.open.values().filter(|follow| follow.is_truncated());
+        let before_truncation =
+            truncated.filter_map(|follow| Some((follow.id, self.positions.get(follow.id)?.clone()))).collect();
         self.notice_truncated(&found);
         self.assign(&mut found);
         self.add_rotated(&mut found);
@@ -99,7 +103,7 @@ impl Watcher {
         self.make_place(0);
         // Open copies first: a truncated file's incomplete event continues there.
         let mut undecided = self.open_new(&found);
-        if self.resolve_truncated() {
+        if self.resolve_truncated(before_truncation) {
             undecided = self.open_new(&found);
         }
         self.chain();
@@ -210,11 +214,19 @@ impl Watcher {
         }
         for (id, file) in found {
             match self.open.get(id) {
+                None if self.has_id_of_missing_empty_file(*id, file) => self.positions.truncated(*id),
                 None => drop(self.is_replaced(*id, file)),
                 Some(rotated) if rotated.log() != file.path => self.close_if_replaced(*id, file),
                 Some(_) => {}
             }
         }
+    }
+
+    /// An empty file has no content that could show that another one has got its inode.
+    fn has_id_of_missing_empty_file(&self, id: FileId, file: &FoundFile) -> bool {
+        self.positions.get(id).is_some_and(|mark| {
+            mark.is_empty() && mark.written != file.written && self.missing.contains_key(&(id, mark.written))
+        })
     }
 
     /// Returns whether a file differs from the one that was read. If so, the old one is remembered only for matching
@@ -258,7 +270,6 @@ impl Watcher {
         for seen in self.seen.values_mut() {
             seen.obstacle.take_if(|obstacle| matches!(obstacle, Obstacle::Twin(id) if missing_ids.contains(id)));
         }
-        self.look_for_olddirs(&missing);
         self.add_beside(found, &missing);
     }
 
@@ -297,19 +308,22 @@ impl Watcher {
         let mut undecided = BTreeSet::new();
         let Some(first) = self.next_to_open.take().or_else(|| files.keys().next().copied()) else { return undecided };
         let turns = files.range(first..).chain(files.range(..first));
-        let mut turns: Vec<_> = turns.filter(|(id, file)| self.has_news(**id, file)).collect();
-        // A rotated file has the first claim to a position, and a plain one is the original of a compressed one.
-        turns.sort_by_key(|(_, file)| {
-            let is_packed = names::is_packed(&file.path);
-            (!is_packed && !file.outside && file.log.is_none(), is_packed)
-        });
+        let turns: Vec<_> = turns.filter(|(id, file)| self.has_news(**id, file)).collect();
         let missing = if turns.is_empty() { Vec::new() } else { self.missing_marks(files) };
-        for (id, file) in turns {
+        let logs = self.positions.logs();
+        let may_be_copy = |file: &FoundFile| missing.iter().any(|mark| logs.may_be_rotated(&file.path, &mark.path));
+        let mut turns: Vec<_> = turns.into_iter().map(|(id, file)| (id, file, may_be_copy(file))).collect();
+        // A rotated file has the first claim to a position, and a plain one is the original of a compressed one.
+        turns.sort_by_key(|(_, file, is_awaited)| {
+            let is_packed = names::is_packed(&file.path);
+            let is_rotated = is_packed || *is_awaited || file.outside || file.log.is_some() || file.caught.is_some();
+            (!is_rotated, is_packed)
+        });
+        for (id, file, is_awaited) in turns {
             if !self.make_place(1) {
                 self.next_to_open = Some(*id);
                 break;
             }
-            let is_awaited = missing.iter().any(|mark| self.positions.logs().may_be_rotated(&file.path, &mark.path));
             match self.open_file(*id, file, files, is_awaited) {
                 Ok(Outcome::Decided) => {}
                 Ok(Outcome::Undecided) => drop(undecided.insert(file.path.clone())),
@@ -371,7 +385,11 @@ impl Watcher {
 
     /// Opens a file. It `is_awaited` if it may be the copy of a missing one, and then has no time to settle.
     fn open_file(&mut self, id: FileId, found: &FoundFile, files: &Files, is_awaited: bool) -> io::Result<Outcome> {
-        let file = self.handle_of(found)?;
+        // A caught file may have lost its name since the scan found it, and must still be opened before its copy.
+        let file = match self.caught.get(&id) {
+            Some(caught) => caught.file.try_clone()?,
+            None => self.handle_of(found)?,
+        };
         if FileId::of(&file.metadata()?) != id {
             return Ok(Outcome::Undecided);
         }
@@ -379,8 +397,10 @@ impl Watcher {
         let mark = self.positions.get(id).filter(|mark| !mark.is_empty());
         let packed = mark.map_or_else(|| input::is_packed(&file), |mark| Ok(mark.packed))?;
         let is_incomplete = packed && !self.is_settled(id, found);
+        // A rotated file is tried once when it is first found, since it may be complete and about to be deleted.
+        let is_urgent = is_awaited || found.log.is_some() && !self.seen.contains_key(&id);
         let outcome = match mark {
-            _ if is_incomplete && !is_awaited => Ok(Outcome::Undecided),
+            _ if is_incomplete && !is_urgent => Ok(Outcome::Undecided),
             Some(mark) => self.follow(Start::after(mark, file), found, None),
             None => self.open_unknown(id, Content { file: &file, packed }, found, files),
         };
@@ -417,17 +437,17 @@ impl Watcher {
                 self.follow(start, found, Some(original))
             }
             Relation::Precedes(original) => {
-                let mark = Mark::at_end(content, &original.path, self.seconds())?;
-                self.positions.put(Mark { stage: Stage::Rotated, ..mark });
-                if original.stage == Stage::Live {
-                    self.positions.move_to_stage(&original, Stage::Rotated);
-                }
+                let at = content.length()?;
+                let (again, lost) = split_spans(&original.waiting, at);
+                self.follow(Start { at, again, log: original.path.clone(), ..start }, found, None)?;
+                self.positions.set_stage(id, Stage::Rotated);
+                self.positions.found_earlier_copy(&original, lost);
                 Ok(Outcome::Decided)
             }
             Relation::Twin(original) => Ok(Outcome::Held(Obstacle::Twin(original))),
             Relation::Unclear => Ok(Outcome::Undecided),
             Relation::Unrelated if is_wanted => {
-                if start.log != found.path {
+                if self.first && content.packed {
                     self.close_empty_accounts(&start.log, files);
                 }
                 self.follow(start, found, None)
@@ -466,15 +486,22 @@ impl Watcher {
 
     /// Restarts truncated files: from scratch if a copy has their incomplete event, otherwise keeping that event.
     /// Returns whether there were any.
-    fn resolve_truncated(&mut self) -> bool {
+    fn resolve_truncated(&mut self, mut before_truncation: BTreeMap<FileId, Mark>) -> bool {
         let truncated: Vec<FileId> =
             self.open.values().filter(|follow| follow.is_truncated()).map(|follow| follow.id).collect();
         let now = self.gather.clock();
+        let seconds = self.seconds();
         let has_any = !truncated.is_empty();
         for id in truncated {
             let follow = self.open.get_mut(&id).expect("it was just seen");
             if !self.copies.contains_key(&id) && follow.is_unfinished() {
-                if let Err(error) = follow.begin_again(&self.job, now) {
+                // The start of the event is now only in memory, so a crash must find it in a copy, or report it.
+                if let Some(mark) = before_truncation.remove(&id) {
+                    self.positions.hold(mark, id);
+                }
+                // Without a mark, a copy of the new content would not be recognised.
+                let begun = follow.begin_again(&self.job, now).and_then(|()| follow.keep(seconds, &mut self.positions));
+                if let Err(error) = begun {
                     self.job.note(&format!("{}: {error}", follow.path()));
                     follow.give_up();
                 }

@@ -37,33 +37,82 @@ fn a_log_that_is_compressed_while_the_node_is_down_is_read_once() {
 }
 
 #[test]
-fn rotated_files_are_found_in_a_directory_next_to_the_log() {
+fn a_log_that_was_empty_at_the_stop_is_found_in_its_compressed_file() {
+    let steps = [ROTATE, Step::Wait(3), Step::Stop, WRITE, ROTATE];
+    assert_eq!(outcome(Method::Create, Compress::AtOnce, OldDir::None, &steps), (0, vec![]));
+}
+
+#[test]
+fn an_olddir_is_read_if_the_globs_match_its_files() {
     for method in [Method::Create, Method::CopyTruncate] {
         for compress in [Compress::Never, Compress::AtOnce] {
             let steps = [WRITE, Step::Poll(2), Step::Stop, WRITE, ROTATE, WRITE, ROTATE, WRITE];
-            assert_eq!(outcome(method, compress, OldDir::Near, &steps), (0, vec![]));
+            assert_eq!(outcome(method, compress, OldDir::Listed, &steps), (0, vec![]));
         }
     }
+}
+
+#[test]
+fn pending_lines_are_read_from_a_shorter_copy_or_reported() {
+    for compress in [Compress::Never, Compress::AtOnce] {
+        // The copy lacks the last line, which is still waiting for a stack trace at the stop.
+        let steps = [Step::Write(0, 1), Step::Rotate(0, 2), Step::Write(0, 1), Step::Poll(2), Step::Stop, ROTATE];
+        assert_eq!(outcome(Method::CopyTruncate, compress, OldDir::None, &steps), (1, vec![(127, 71)]));
+    }
+}
+
+#[test]
+fn a_pending_line_that_only_memory_holds_at_a_kill_is_reported() {
+    for polls in 1..12 {
+        let steps = [Step::Write(0, 1), Step::Poll(1), ROTATE, Step::Poll(polls), Step::Kill];
+        let styles = vec![Style {
+            method: Method::CopyTruncate,
+            compress: Compress::Never,
+            olddir: OldDir::Unlisted,
+            dateext: false,
+            keep: 9,
+        }];
+        let world = play(&Setup { styles, format: Format::Detect, matches_rotated_names: false }, &steps);
+        let store = world.reader.store.lock().unwrap();
+        assert!(
+            store.messages.len() >= 2 || store.gaps.iter().any(|gap| gap.offset == 61),
+            "{polls}: {:?}",
+            store.gaps
+        );
+    }
+}
+
+#[test]
+fn a_file_that_comes_and_goes_while_the_reader_is_held_up_leaves_a_gap() {
+    let steps = [Step::Wait(1), ROTATE, WRITE, ROTATE, Step::Stall(400)];
+    assert_eq!(outcome(Method::Create, Compress::AtOnce, OldDir::Unlisted, &steps), (20, vec![(0, 0)]));
 }
 
 #[test]
 fn a_log_that_is_moved_out_of_reach_leaves_one_gap() {
     let steps = [Step::Write(0, 1), Step::Poll(1), Step::Stop, WRITE, ROTATE, WRITE];
     // The second line was still waiting for a stack trace.
-    assert_eq!(outcome(Method::Create, Compress::Never, OldDir::Far, &steps), (21, vec![(61, 66)]));
+    assert_eq!(outcome(Method::Create, Compress::Never, OldDir::Unlisted, &steps), (21, vec![(61, 66)]));
 }
 
 #[test]
 fn a_busy_log_that_is_truncated_without_a_copy_in_reach_leaves_a_gap_and_a_quiet_one_does_not() {
     let busy = [Step::Write(0, 1), Step::Poll(2), WRITE, ROTATE];
-    assert_eq!(outcome(Method::CopyTruncate, Compress::Never, OldDir::Far, &busy), (20, vec![(127, 0)]));
+    assert_eq!(outcome(Method::CopyTruncate, Compress::Never, OldDir::Unlisted, &busy), (20, vec![(127, 0)]));
     let quiet = [WRITE, Step::Wait(3), ROTATE];
-    assert_eq!(outcome(Method::CopyTruncate, Compress::Never, OldDir::Far, &quiet), (0, vec![]));
+    assert_eq!(outcome(Method::CopyTruncate, Compress::Never, OldDir::Unlisted, &quiet), (0, vec![]));
 }
 
 #[test]
 fn the_last_words_of_an_idle_pod_are_read() {
     let steps = [Step::StartPod, Step::Wait(400), Step::Write(1, 1), Step::Poll(1), Step::DeletePod(1)];
+    assert_eq!(outcome(Method::Create, Compress::Never, OldDir::None, &steps), (0, vec![]));
+}
+
+#[test]
+fn a_pod_that_rotates_twice_before_the_first_look_is_read() {
+    let rotate = Step::Rotate(1, usize::MAX);
+    let steps = [Step::StartPod, rotate, rotate, Step::Poll(5), Step::DeletePod(1)];
     assert_eq!(outcome(Method::Create, Compress::Never, OldDir::None, &steps), (0, vec![]));
 }
 
@@ -76,7 +125,7 @@ fn an_idle_pod_that_is_deleted_leaves_no_gap() {
 #[test]
 fn a_gap_is_a_warning_for_an_hour_even_across_a_restart() {
     let style =
-        Style { method: Method::Create, compress: Compress::Never, olddir: OldDir::Far, dateext: false, keep: 9 };
+        Style { method: Method::Create, compress: Compress::Never, olddir: OldDir::Unlisted, dateext: false, keep: 9 };
     let mut world = World::new(&Setup { styles: vec![style], format: Format::Lines, matches_rotated_names: false });
     let mut warning_after = |steps: &[Step]| {
         steps.iter().for_each(|step| world.perform(*step));
@@ -142,6 +191,51 @@ fn two_files_with_equal_lines_are_two() {
     scene.reader.run_for(3);
     scene.write("third.log", lines(0..20));
     assert_eq!(scene.finish(), (60, 0));
+}
+
+#[test]
+fn a_compressed_file_with_the_lines_of_another_log_is_read() {
+    let mut scene = Scene::new();
+    scene.write("first.log", lines(0..20));
+    scene.start(scene.spec("*"));
+    scene.write("second.log.zst", zstd::encode_all(lines(0..20).as_bytes(), 1).unwrap());
+    assert_eq!(scene.finish(), (40, 0));
+}
+
+#[test]
+fn directories_that_no_glob_names_are_never_read() {
+    let mut scene = Scene::new();
+    scene.write("mine/app.log", lines(0..20));
+    scene.start(scene.spec("mine/app.log"));
+    scene.reader.stop();
+    scene.write("other/app.log.1", lines(0..30));
+    fs::remove_file(scene.path("mine/app.log")).unwrap();
+    scene.start(scene.spec("mine/app.log"));
+    assert_eq!(scene.finish(), (20, 1));
+}
+
+#[test]
+fn positions_of_version_0_2_are_resumed() {
+    let mut scene = Scene::new();
+    scene.write("app.log", lines(0..20));
+    scene.write("gone.log", lines(20..30));
+    scene.start(scene.spec("*.log"));
+    scene.reader.stop();
+    let path = scene.root.path().join("state/it.json");
+    let mut positions: serde_json::Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+    positions.as_object_mut().unwrap().remove("gaps").unwrap();
+    for mark in positions["files"].as_array_mut().unwrap() {
+        for newer in ["opening", "size", "written", "stage"] {
+            mark.as_object_mut().unwrap().remove(newer).unwrap();
+        }
+    }
+    fs::write(path, positions.to_string()).unwrap();
+    scene.write("app.log.1.zst", zstd::encode_all((lines(0..20) + &lines(30..35)).as_bytes(), 1).unwrap());
+    scene.write("app.log", lines(35..40));
+    // That version kept the positions of files that were long gone, so they are no gaps.
+    fs::remove_file(scene.path("gone.log")).unwrap();
+    scene.start(scene.spec("*.log"));
+    assert_eq!(scene.finish(), (40, 0));
 }
 
 #[test]

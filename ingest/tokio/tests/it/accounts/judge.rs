@@ -2,16 +2,20 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::path::Path;
 
 use super::reader::{Gap, Store};
-use super::rotate::{Method, OldDir};
+use super::rotate::{Compress, Method, OldDir};
 use super::world::{Generation, Line, World, Writer};
 
 /// A poll can end in the middle of a round, so the reader may need this many to notice a change.
 const POLLS_TO_SEE: usize = 3;
-/// So many polls take more than the second after which positions are saved, and than a scan for files.
+/// So many polls take more than the second after which positions are saved.
 const POLLS_TO_SAVE: usize = 12;
-const POLLS_TO_SCAN: usize = 40;
+/// A log without a line for so many milliseconds has been quiet for about a second when the reader next looks.
+const QUIET_MILLISECONDS: u64 = 500;
+/// A file that is out of reach is given up no sooner than this after its last line.
+const GIVEN_UP_MILLISECONDS: u64 = 5_000;
 /// So many polls take longer than a rotated file is kept open.
 const POLLS_TO_CLOSE: usize = 100;
 
@@ -20,8 +24,8 @@ pub(super) fn verdict(world: &World) -> Result<(), String> {
     let store = world.reader.store.lock().unwrap();
     let stored = times_of_storing(world, &store)?;
     for writer in &world.writers {
-        let is_its =
-            |gap: &&Gap| gap.path.starts_with(writer.log.to_str().unwrap()) || writer.log.starts_with(&gap.path);
+        let directory = writer.log.parent().unwrap();
+        let is_its = |gap: &&Gap| Path::new(&gap.path).starts_with(directory) || directory.starts_with(&gap.path);
         let case = Case { world, writer, stored: &stored, gaps: store.gaps.iter().filter(is_its).collect() };
         case.nothing_is_stored_twice()?;
         case.every_loss_is_reported()?;
@@ -39,6 +43,14 @@ fn times_of_storing<'w>(world: &'w World, store: &Store) -> Result<BTreeMap<&'w 
         stored.get_mut(text).ok_or_else(|| format!("never written: {message:?}"))?.push(*time);
     }
     Ok(stored)
+}
+
+/// What a look at a log shows.
+enum Sight {
+    Absent,
+    Empty,
+    Quiet,
+    Busy,
 }
 
 /// The evidence about one log.
@@ -69,96 +81,132 @@ impl Case<'_> {
         self.world.downtimes.iter().any(is_near)
     }
 
-    /// Returns when the content left the log's directory.
+    /// Returns when the content left the places in which the reader looks.
     fn departure(&self, generation: &Generation) -> Option<u64> {
-        if self.writer.style.olddir == OldDir::None { generation.deleted } else { generation.rotated }
+        if self.writer.style.olddir == OldDir::Unlisted { generation.rotated } else { generation.deleted }
     }
 
+    /// Returns when the line left them.
+    fn departure_of(&self, line: &Line) -> Option<u64> {
+        let generation = &self.writer.generations[line.file];
+        if line.missed_the_copy { generation.rotated } else { self.departure(generation) }
+    }
+
+    /// A line may be stored again only by the run after a kill, and only if it was stored just before that.
     fn nothing_is_stored_twice(&self) -> Result<(), String> {
+        let is_repeated_after_a_kill = |[first, again]: &[u64; 2]| {
+            let is_between = |kill: &u64| (first..=again).contains(&kill);
+            self.is_forgotten(*first) && self.world.kills.iter().any(is_between)
+        };
         for line in &self.writer.lines {
             let times = self.times(line);
-            if times.iter().rev().skip(1).any(|time| !self.is_forgotten(*time)) {
+            if !times.array_windows().all(is_repeated_after_a_kill) {
                 return Err(format!("stored twice: {:?} at {times:?}", line.text));
             }
         }
         Ok(())
     }
 
+    /// Returns the times, earliest first, at which the reader may have had its last look before `end` that it remembers.
+    fn last_looks(&self, end: u64) -> Vec<u64> {
+        let polls = || self.world.polls.iter().copied().filter(|time| *time < end);
+        let certain = polls().rev().filter(|time| !self.is_forgotten(*time)).nth(POLLS_TO_SEE - 1).unwrap_or(0);
+        let stops_and_starts = self.world.downtimes.iter().flat_map(|down| [down.start, down.end]);
+        let mut looks: Vec<u64> =
+            polls().chain(stops_and_starts).filter(|time| (certain..end).contains(time)).collect();
+        looks.push(certain);
+        looks.sort_unstable();
+        looks
+    }
+
+    fn sight_at(&self, time: u64) -> Sight {
+        let is_in_place = |file: &Generation| file.born <= time && file.rotated.is_none_or(|rotated| time < rotated);
+        let Some(file) = self.writer.generations.iter().position(is_in_place) else { return Sight::Absent };
+        match self.writer.lines.iter().rfind(|line| line.file == file && line.written < time) {
+            None => Sight::Empty,
+            Some(last) if time - last.written >= QUIET_MILLISECONDS => Sight::Quiet,
+            Some(_) => Sight::Busy,
+        }
+    }
+
     /// Whether the manual says that the loss of this line can go unnoticed.
-    fn leaves_no_trace(&self, line: &Line) -> bool {
-        let generation = &self.writer.generations[line.file];
-        let Some(departure) = self.departure(generation) else { return line.missed_the_copy };
-        let is_written_too_late = line.written >= departure + 5_000;
-        line.missed_the_copy
-            || is_written_too_late
-            || self.is_truncated_unseen(line, departure)
-            || self.is_pod_unseen(departure)
-            || self.is_rushed(line.file)
-            || self.is_forgotten(generation.born)
-            || self.was_empty_at_the_stop(departure)
+    fn leaves_no_trace(&self, line: &Line, departure: u64) -> bool {
+        if self.is_written_after_giving_up(line, departure) || self.is_rotated_in_a_new_directory(line, departure) {
+            return true;
+        }
+        // All other excuses are for lines that no reader could have seen.
+        let looks = self.last_looks(departure);
+        if line.written < looks[0] {
+            return false;
+        }
+        if line.missed_the_copy {
+            return true;
+        }
+        let is_unwatched = self.is_down_at(departure) || self.is_forgotten(departure);
+        let is_truncated = self.writer.style.method == Method::CopyTruncate;
+        let rotations = self.writer.generations.iter().filter_map(|generation| generation.rotated);
+        looks.iter().filter(|look| **look <= line.written).any(|look| match self.sight_at(*look) {
+            Sight::Absent => is_unwatched,
+            // Only its inode identifies an empty file, and a later one may get that.
+            Sight::Empty => is_truncated || is_unwatched && rotations.clone().filter(|at| at > look).count() > 1,
+            Sight::Quiet => is_truncated && !self.is_down_at(departure) && departure - look < 2_000,
+            Sight::Busy => false,
+        })
+    }
+
+    /// Whether the file was rotated before the first look at its directory, and was gone before a log showed up there.
+    fn is_rotated_in_a_new_directory(&self, line: &Line, departure: u64) -> bool {
+        let born = self.writer.generations[0].born;
+        let rotated = self.writer.generations[line.file].rotated;
+        let polls = self.world.polls.iter().filter(|time| (born..departure).contains(time));
+        let sightings = polls.filter(|time| !matches!(self.sight_at(**time), Sight::Absent)).count();
+        rotated.is_some_and(|rotated| self.polls(born..rotated) < POLLS_TO_SEE) && sightings < POLLS_TO_SEE
     }
 
     fn is_down_at(&self, time: u64) -> bool {
         self.world.downtimes.iter().any(|down| down.contains(&time))
     }
 
-    /// Whether the line was written and truncated away between two looks of a running reader.
-    fn is_truncated_unseen(&self, line: &Line, departure: u64) -> bool {
-        let style = self.writer.style;
-        let is_copied_away = style.method == Method::CopyTruncate && style.olddir != OldDir::None;
-        let is_unseen = self.polls(line.written..departure) < POLLS_TO_SEE && !self.is_down_at(departure);
-        is_copied_away && (is_unseen || self.is_forgotten(departure))
+    /// Whether the writer paused for seconds while its file was out of reach, and then went on with it.
+    fn is_written_after_giving_up(&self, line: &Line, departure: u64) -> bool {
+        let lines = self.writer.lines.iter().filter(|other| other.file == line.file);
+        let writes = lines.map(|other| other.written).filter(|time| (departure..=line.written).contains(time));
+        let times: Vec<u64> = std::iter::once(departure).chain(writes).collect();
+        times.array_windows().any(|[earlier, later]| later - earlier >= GIVEN_UP_MILLISECONDS)
     }
 
-    /// Whether a pod's log was rotated before the reader had found it, or came and went while the reader was down.
-    fn is_pod_unseen(&self, departure: u64) -> bool {
-        let born = self.writer.generations[0].born;
-        let is_unrecorded = self.is_down_at(born) || self.is_forgotten(born);
-        let is_pod = self.writer.style.method == Method::Kubelet;
-        let is_rotated_at_once =
-            self.writer.generations[0].rotated.is_some_and(|rotated| self.polls(born..rotated) < POLLS_TO_SEE);
-        is_pod && (is_rotated_at_once || is_unrecorded && self.is_down_near(departure, POLLS_TO_SEE))
-    }
-
-    /// Whether the file got its first line, was rotated and was deleted between two scans of a running reader.
-    fn is_rushed(&self, file: usize) -> bool {
-        let generation = &self.writer.generations[file];
-        let Some(deleted) = generation.deleted else { return false };
-        let first = self.writer.lines.iter().find(|line| line.file == file).unwrap();
-        let is_brief = self.polls(first.written..deleted) < POLLS_TO_SCAN;
-        is_brief && generation.rotated.is_some() && !self.is_down_at(deleted)
-    }
-
-    /// Whether the reader knew the log only as empty when it went down, and its inode cannot tell what became of it.
-    fn was_empty_at_the_stop(&self, departure: u64) -> bool {
-        let Some(down) = self.world.downtimes.iter().find(|down| down.contains(&departure)) else { return false };
-        let generations = &self.writer.generations;
-        let current = generations.iter().rposition(|generation| generation.born < down.start);
-        let is_known = |line: &Line| line.written < down.start && !self.is_forgotten(line.written);
-        let was_empty = !self.writer.lines.iter().any(|line| Some(line.file) == current && is_known(line));
-        let rotations = generations.iter().filter_map(|generation| generation.rotated).filter(|at| down.contains(at));
-        was_empty && (self.writer.style.method == Method::CopyTruncate || rotations.count() > 1)
-    }
-
+    /// A gap reaches from its offset to the next line that is stored, so each run of lost lines needs its own.
     fn every_loss_is_reported(&self) -> Result<(), String> {
-        // A gap reaches from its offset to the next line that is stored.
+        let mut unused = self.gaps.clone();
+        // A gap at offset 0 fits the most runs, so it is taken last.
+        unused.sort_by_key(|gap| gap.offset == 0);
+        let mut current: Option<&Gap> = None;
+        // Where a gap may begin that reaches up to the present line.
         let mut offsets = vec![0];
         for line in &self.writer.lines {
-            if !self.times(line).is_empty() {
+            // After a kill, a gap begins at the last saved position.
+            if self.times(line).iter().any(|time| !self.is_forgotten(*time)) {
+                current = None;
                 offsets = vec![line.bytes.end];
                 continue;
             }
             offsets.push(line.bytes.start);
-            if self.leaves_no_trace(line) {
-                continue;
+            if self.times(line).is_empty() {
+                let Some(departure) = self.departure_of(line) else {
+                    return Err(format!("not read, although it is there: {:?}", line.text));
+                };
+                if !self.leaves_no_trace(line, departure) && current.is_none_or(|gap| gap.reported < departure) {
+                    let covers = |gap: &&Gap| gap.reported >= departure && offsets.contains(&gap.offset);
+                    let Some(index) = unused.iter().position(covers) else {
+                        return Err(format!(
+                            "lost without a word: {:?} at {:?}; {:?}",
+                            line.text, line.bytes, self.gaps
+                        ));
+                    };
+                    current = Some(unused.remove(index));
+                }
             }
-            if self.departure(&self.writer.generations[line.file]).is_none() {
-                return Err(format!("not read, although it is there: {:?}", line.text));
-            }
-            let covers = |gap: &&Gap| offsets.contains(&gap.offset) || self.follows_a_kill(gap);
-            if !self.gaps.iter().any(covers) {
-                return Err(format!("lost without a word: {:?} at {:?}; {:?}", line.text, line.bytes, self.gaps));
-            }
+            offsets.push(line.bytes.end);
         }
         Ok(())
     }
@@ -180,10 +228,34 @@ impl Case<'_> {
         Ok(())
     }
 
+    /// Whether the reader knew nothing of the file's text, and so cannot recognise it although it was read.
+    fn may_be_lost_from_sight(&self, file: usize, gap: &Gap) -> bool {
+        let generation = &self.writer.generations[file];
+        let Some(rotated) = generation.rotated else { return false };
+        let is_listed = self.writer.style.olddir == OldDir::Listed;
+        // Each new name in a listed directory looks like a new file.
+        let is_compressed = self.writer.style.compress != Compress::Never;
+        if is_listed && (is_compressed || generation.deleted.is_some()) && Path::new(&gap.path) != self.writer.log {
+            return true;
+        }
+        let first_line = self.writer.lines.iter().find(|line| line.file == file);
+        let is_unseen = first_line.is_none_or(|line| line.written >= self.last_looks(rotated)[0]);
+        is_unseen && (is_listed || is_compressed)
+    }
+
+    /// Whether the reader was held up for so long around `time` that it closed its files.
+    fn is_stalled_near(&self, time: u64) -> bool {
+        let is_near = |from: u64, to: u64| self.polls(time..from) + self.polls(to..time) < POLLS_TO_SEE;
+        self.world.polls.array_windows().any(|&[from, to]| to - from >= 300_000 && is_near(from, to))
+    }
+
     /// Whether the file has lost what the gap says, or the reader cannot know that it has not.
     fn explains(&self, file: usize, gap: &Gap) -> bool {
         let generation = &self.writer.generations[file];
         let lines = || self.writer.lines.iter().filter(|line| line.file == file);
+        if (gap.offset, gap.bytes) == (0, 0) && self.may_be_lost_from_sight(file, gap) {
+            return true;
+        }
         let is_written_after_copy = generation.copied.is_some_and(|copied| {
             let until = generation.rotated.unwrap_or(u64::MAX);
             lines().any(|line| line.missed_the_copy) || self.polls(copied..until) > 0
@@ -197,8 +269,11 @@ impl Case<'_> {
         if gap.offset > generation.length || gap.bytes > lost && !self.follows_a_kill(gap) {
             return false;
         }
+        let last_change = lines().map(|line| line.written).fold(departure, u64::max);
         let is_unobserved = self.writer.style.method == Method::CopyTruncate
             || self.is_down_near(departure, POLLS_TO_CLOSE)
+            || self.is_down_near(last_change, POLLS_TO_CLOSE)
+            || self.is_stalled_near(departure)
             || generation.deleted.is_some_and(|deleted| self.is_down_near(deleted, 1))
             || self.polls(generation.born..departure) < POLLS_TO_SEE;
         let is_at_an_end = gap.offset == 0 || gap.offset == generation.length;

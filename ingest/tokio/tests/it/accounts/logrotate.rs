@@ -1,4 +1,4 @@
-//! Checks the imitated rotations against the real logrotate.
+//! Checks the imitated rotations against the real logrotate, and a source that runs freely while that rotates.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -6,9 +6,15 @@ use std::io::Read;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
+
+use vigil_ingest::Format;
 
 use super::reader::Clock;
 use super::rotate::{Compress, Disk, Method, OldDir, Style, open};
+use crate::file::Files;
+use crate::rotation::with;
+use crate::{TestSource, lines};
 
 const PROGRAM: &str = "/usr/sbin/logrotate";
 
@@ -72,6 +78,14 @@ fn configuration(log: &Path, style: Style, turn: usize) -> String {
     format!("{} {{\n{}\n}}\n", log.display(), lines.join("\n"))
 }
 
+fn rotate(directory: &Path, configuration: &str) {
+    let file = directory.join("logrotate.conf");
+    fs::write(&file, configuration).unwrap();
+    let mut command = Command::new(PROGRAM);
+    let output = command.arg("--force").arg("--state").arg(directory.join("status")).arg(file).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+}
+
 fn compare(style: Style) {
     let root = tempfile::tempdir().unwrap();
     let mut disk = Disk::new(root.path(), &Clock::default());
@@ -84,12 +98,7 @@ fn compare(style: Style) {
     let turns = if style.dateext { 1 } else { style.keep + 2 };
     for turn in 0..turns {
         let expected = after(&real, style, &mut disk, turn, |_| {
-            let file = root.path().join("logrotate.conf");
-            fs::write(&file, configuration(&real, style, turn)).unwrap();
-            let mut command = Command::new(PROGRAM);
-            let output =
-                command.arg("--force").arg("--state").arg(root.path().join("status")).arg(file).output().unwrap();
-            assert!(output.status.success(), "{output:?}");
+            rotate(root.path(), &configuration(&real, style, turn));
         });
         let found = after(&imitated, style, &mut disk, turn, |disk| {
             style.actions(&imitated, turn).iter().for_each(|action| disk.perform(action));
@@ -105,9 +114,37 @@ fn imitated_rotations_leave_the_same_files_as_logrotate() {
     }
     for method in [Method::Create, Method::CopyTruncate] {
         for compress in [Compress::Never, Compress::AtOnce, Compress::Delayed] {
-            for (olddir, dateext) in [(OldDir::None, false), (OldDir::None, true), (OldDir::Near, false)] {
+            for (olddir, dateext) in [(OldDir::None, false), (OldDir::None, true), (OldDir::Listed, false)] {
                 compare(Style { method, compress, olddir, dateext, keep: 2 });
             }
         }
+    }
+}
+
+/// Unlike in the oracle, files change in the middle of reads and scans.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_line_is_stored_once_while_logrotate_compresses() {
+    const TURNS: usize = 36;
+    if !Path::new(PROGRAM).try_exists().unwrap() {
+        return println!("skipped: logrotate is not installed");
+    }
+    for method in [Method::Create, Method::CopyTruncate] {
+        let style = Style { method, compress: Compress::AtOnce, olddir: OldDir::None, dateext: false, keep: TURNS };
+        println!("{method:?}");
+        let files = Files::new();
+        files.append("app.log", &lines(0..1));
+        let source = TestSource::start(with(&files, "app.log", Format::Lines, true), &files.state()).await;
+        source.kept.soon(1).await;
+        for turn in 0..TURNS {
+            let first = 1 + turn * 20;
+            files.append("app.log", &lines(first..first + 10));
+            tokio::time::sleep(Duration::from_millis(turn as u64 * 37 % 200)).await;
+            files.append("app.log", &lines(first + 10..first + 20));
+            rotate(&files.path(""), &configuration(&files.path("app.log"), style, turn));
+        }
+        source.kept.soon(1 + TURNS * 20).await;
+        source.kept.all_quiet().await;
+        source.kept.assert_all(1 + TURNS * 20);
+        source.stop().await;
     }
 }

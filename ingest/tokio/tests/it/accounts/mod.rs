@@ -21,6 +21,9 @@ use vigil_ingest::Format;
 use rotate::{Compress, Method, OldDir, Style};
 use world::{Setup, Step, World};
 
+/// Histories that reach a rare state of the reader. They keep their meaning only while the dice stay the same.
+const RARE_SEEDS: [u64; 6] = [5035, 5046, 5545, 5737, 7376, 7495];
+
 /// Creates a directory, in memory if possible: there, inodes do not depend on what other programs do.
 fn directory() -> TempDir {
     let memory = Path::new("/dev/shm");
@@ -45,7 +48,7 @@ impl Dice {
         Style {
             method: self.pick(&[Method::Create, Method::CopyTruncate]),
             compress: self.pick(&[Compress::Never, Compress::AtOnce, Compress::Delayed]),
-            olddir: self.pick(&[OldDir::None, OldDir::None, OldDir::Near, OldDir::Far]),
+            olddir: self.pick(&[OldDir::None, OldDir::None, OldDir::Listed, OldDir::Unlisted]),
             dateext: self.pick(&[false, true]),
             keep: self.pick(&[2, 4, 30]),
         }
@@ -85,14 +88,15 @@ fn play(setup: &Setup, steps: &[Step]) -> World {
     world
 }
 
-/// Leaves out ever smaller runs of steps, for as long as the history still fails.
-fn shrink(setup: &Setup, mut steps: Vec<Step>) -> Vec<Step> {
+/// Leaves out ever smaller runs of steps, for as long as the history still breaks the same promise.
+fn shrink(setup: &Setup, mut steps: Vec<Step>, fault: &str) -> Vec<Step> {
+    let (promise, _) = fault.split_once(':').unwrap();
     for length in [16, 8, 4, 2, 1, 1] {
         let mut end = steps.len();
         while end > 0 {
             let start = end.saturating_sub(length);
             let fewer = [&steps[..start], &steps[end..]].concat();
-            if judge::verdict(&play(setup, &fewer)).is_err() {
+            if judge::verdict(&play(setup, &fewer)).is_err_and(|fault| fault.starts_with(promise)) {
                 steps = fewer;
             }
             end = start;
@@ -108,13 +112,13 @@ fn every_line_is_stored_once_or_lies_in_a_reported_gap() {
     let number = |name, usual| std::env::var(name).map_or(usual, |text| text.parse::<u64>().unwrap());
     let first = number("VIGIL_SEED", 0);
     let mut failures = 0;
-    for seed in first..first + number("VIGIL_ROUNDS", 40) {
+    for seed in (first..first + number("VIGIL_ROUNDS", 40)).chain(RARE_SEEDS) {
         let (setup, steps) = history(seed);
         let Err(fault) = judge::verdict(&play(&setup, &steps)) else { continue };
         println!("VIGIL_SEED={seed}: {fault:.200}");
         failures += 1;
         if failures <= SHRUNK_MAX {
-            let steps = shrink(&setup, steps);
+            let steps = shrink(&setup, steps, &fault);
             println!("  {setup:?}\n  {steps:?}\n  {:?}", judge::verdict(&play(&setup, &steps)));
         }
     }

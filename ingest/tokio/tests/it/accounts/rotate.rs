@@ -26,10 +26,10 @@ pub(super) enum Compress {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum OldDir {
     None,
-    /// A subdirectory of the log's.
-    Near,
+    /// A directory whose files the globs match.
+    Listed,
     /// A directory in which the reader does not look.
-    Far,
+    Unlisted,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -66,8 +66,8 @@ impl Style {
         let beside = log.parent().unwrap();
         match self.olddir {
             OldDir::None => beside.to_owned(),
-            OldDir::Near => beside.join("old"),
-            OldDir::Far => beside.join("far/away"),
+            OldDir::Listed => beside.join("old"),
+            OldDir::Unlisted => beside.join("away"),
         }
     }
 

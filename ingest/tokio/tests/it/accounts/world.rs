@@ -118,6 +118,7 @@ impl World {
         let root = self.root.path().display();
         let mut paths: Vec<String> =
             (0..self.setup.styles.len()).map(|number| format!("{root}/logs/{number}/files/app.log{star}")).collect();
+        paths.push(format!("{root}/logs/*/files/old/*"));
         paths.push(format!("{root}/pods/*/*/*.log"));
         let kubernetes = Some(vigil_ingest::Kubernetes { labels: false, api: None, service_account: String::new() });
         let mut source =
