@@ -104,6 +104,7 @@ fn shown(prune: &Prune) -> String {
         Prune::Nothing => "none".to_owned(),
         Prune::Term(term) => term_text(term),
         Prune::Hashed(hash) => format!("#{hash:016x}"),
+        Prune::HashedWord { hashes, .. } => shown(hashes),
         Prune::Prefix(prefix) => format!("{}*", term_text(prefix)),
         Prune::Inside { piece, at_end: true } => format!("*{}", term_text(piece)),
         Prune::Inside { piece, at_end: false } => format!("*{}*", term_text(piece)),

@@ -63,5 +63,8 @@ pub use resolve::{Resolved, resolve};
 pub use row::Row;
 pub use source::{BodySource, Posting, Postings, SourceError, Unfolding};
 pub use supervision::{MemoryExceeded, MemoryUsage, QueryMemory, Requester, Reservation, StopOnDrop, Supervisor};
-pub use terms::{BodyTerms, FILTER_TERM, OPAQUE_TERM, TERMS_VERSION, TermCollector, bucket_term, filter_may_contain};
+pub use terms::{
+    BodyTerms, FILTER_TERM, OPAQUE_TERM, TERMS_VERSION, TermCollector, UNDECODED_TERMS_VERSION, bucket_term,
+    filter_may_contain,
+};
 pub use value::OwnedValue;

@@ -4,6 +4,7 @@
 //! so it is never negated.
 
 mod inside;
+mod undecoded;
 
 use vigil_model::common::{CommonField, LINE_KEY, Reading};
 use vigil_query::common::{Reference, SITE};
@@ -30,6 +31,13 @@ pub enum Prune {
     Term(Vec<u8>),
     /// Bodies with this hashed term.
     Hashed(u64),
+    /// Bodies with a number or a random-looking word.
+    HashedWord {
+        /// The case-folded word.
+        word: Vec<u8>,
+        /// The condition on its hashed terms.
+        hashes: Box<Prune>,
+    },
     /// Bodies with a term that starts with this prefix.
     Prefix(Vec<u8>),
     /// Bodies with a dictionary word that contains `piece`, or ends with it if `at_end`.
@@ -72,6 +80,7 @@ impl Prune {
             Prune::Nothing => false,
             Prune::Term(term) => terms.has(term),
             Prune::Hashed(hash) => terms.has_hashed(*hash),
+            Prune::HashedWord { hashes, .. } => hashes.holds(terms),
             Prune::Prefix(prefix) => terms.some_begins(prefix),
             Prune::Inside { piece, at_end } => terms.some_word_holds(piece, *at_end),
             Prune::And(parts) => parts.iter().all(|part| part.holds(terms)),
@@ -319,7 +328,10 @@ fn of_text(text: &str, open: bool, of_whole: &dyn Fn(&[u8]) -> Prune) -> Prune {
 /// Bodies with this case-folded word.
 fn of_word(word: &[u8]) -> Prune {
     match shape(word) {
-        Some(_) => Prune::and([word_hash(word)].into_iter().chain(id_hash(word)).map(Prune::Hashed)),
+        Some(_) => {
+            let hashes = Prune::and([word_hash(word)].into_iter().chain(id_hash(word)).map(Prune::Hashed));
+            Prune::HashedWord { word: word.to_vec(), hashes: Box::new(hashes) }
+        }
         None => Prune::Term(cut(word).to_vec()),
     }
 }

@@ -22,6 +22,8 @@ fn paths_reach_into_lists_in_filters_groups_and_facets() {
             ("-target.id:*", 100),
             ("target.size:[2 TO 5]", 200),
             ("target.note:two", 100),
+            ("two", 100),
+            ("target:two", 100),
             ("target.tags.a.b:true", 100),
             ("* | fields target | where target.id:=al", 100),
             ("* | delete target | where target.id:=al", 0),

@@ -31,6 +31,7 @@ mod span_attributes;
 mod subqueries;
 
 pub mod common;
+pub mod escapes;
 pub mod logql;
 pub mod logsql;
 pub mod series;

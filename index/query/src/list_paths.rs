@@ -10,6 +10,7 @@ use vigil_model::limits::{FIELD_NAME_BYTES_MAX, NESTING_MAX};
 use vigil_model::{List, Value};
 
 use crate::common::Reference;
+use crate::escapes::decoded_object;
 use crate::{Case, Field, FieldTest, Filter, Pipe, Query};
 
 /// The values at a path, of which there is at least one.
@@ -25,6 +26,12 @@ impl Reached {
             (Some(only), None) => only,
             _ => Value::List(list),
         }
+    }
+
+    /// Like [`Reached::value`], for a filter. An object with escapes stays in a list, because only there is it decoded.
+    pub fn searched(&self) -> Value<'_> {
+        let value = self.value();
+        if decoded_object(&value).is_some() { Value::List(List::from_encoded(&self.0)) } else { value }
     }
 }
 

@@ -35,7 +35,7 @@ fn of_piece(piece: &str, open_left: bool, open_right: bool, of_whole: &dyn Fn(&[
 }
 
 /// Bodies with a word that contains `piece`, or ends with it if `at_end`.
-fn of_middle(piece: &[u8], at_end: bool) -> Prune {
+pub(super) fn of_middle(piece: &[u8], at_end: bool) -> Prune {
     Prune::or([Prune::Inside { piece: piece.to_vec(), at_end }, of_random(piece)])
 }
 

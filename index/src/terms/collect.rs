@@ -6,6 +6,7 @@ use std::hash::BuildHasher;
 use rustc_hash::FxBuildHasher;
 use vigil_model::colours::decolorize;
 use vigil_model::{RawField, Record, Value};
+use vigil_query::escapes::decoded_object;
 use vigil_query::words::{without_trailing_zeros, words};
 
 use super::seen::{Recent, Seen};
@@ -221,7 +222,8 @@ impl TermCollector {
         }
     }
 
-    /// Filters also match a text without its terminal colours, and a fraction without the zeros at its end.
+    /// Filters also match a text without its terminal colours, a fraction without the zeros at its end, and an object
+    /// in a list with its escapes decoded.
     fn add_other_forms(&mut self, field: u64, value: Value<'_>) {
         match value {
             Value::Str(text) => {
@@ -231,7 +233,15 @@ impl TermCollector {
                     self.add_text(field, form);
                 }
             }
-            Value::List(items) => items.iter().for_each(|item| self.add_other_forms(field, item)),
+            Value::List(items) => {
+                for item in items.iter() {
+                    self.add_other_forms(field, item);
+                    if let Some(decoded) = decoded_object(&item) {
+                        self.add_text(field, &decoded);
+                        self.add_other_forms(field, Value::Str(&decoded));
+                    }
+                }
+            }
             _ => {}
         }
     }

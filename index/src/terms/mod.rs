@@ -34,8 +34,12 @@ pub(crate) use shape::{Shape, can_contain, is_number, shape};
 pub(crate) use tokens::Tokens;
 
 /// Raised with every change after which a filter of one release can miss the terms of another. The indexes in cold storage
-/// outlive a release, and those of another version are not used.
-pub const TERMS_VERSION: u8 = 1;
+/// outlive a release, and those of an unknown version are not used.
+pub const TERMS_VERSION: u8 = 2;
+/// The version whose terms lack the decoded words of objects in lists; see [`Prune::holds_of_undecoded`].
+///
+/// [`Prune::holds_of_undecoded`]: crate::Prune::holds_of_undecoded
+pub const UNDECODED_TERMS_VERSION: u8 = 1;
 
 /// The first byte of a term, which identifies its kind. Words are UTF-8, which uses none of these bytes.
 pub(crate) mod kind {

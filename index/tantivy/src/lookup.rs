@@ -133,6 +133,7 @@ impl Dictionary<'_> {
                 found.unite(with_filter);
                 return Ok((found, Some(Condition::Hashed(*hash))));
             }
+            Prune::HashedWord { hashes, .. } => return self.find(hashes, with_filter),
             Prune::And(parts) => return self.with_every(parts, with_filter),
             Prune::Or(parts) => return self.with_some(parts, with_filter),
         };

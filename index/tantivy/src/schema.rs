@@ -11,7 +11,7 @@ use vigil_model::{BlockRef, BodyRef, Class, LogNumber, Timestamp};
 use vigil_query::TimeRange;
 
 /// Version of the schema and the term rules. An index with another version is rebuilt.
-pub(crate) const SCHEMA_VERSION: u32 = 7;
+pub(crate) const SCHEMA_VERSION: u32 = 8;
 
 /// Names of the columns.
 pub(crate) mod column {

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use proptest::prelude::*;
 use vigil_index::{FILTER_TERM, Prune, TermCollector, Terms, WORDS_END, bucket_term, filter_may_contain};
-use vigil_model::{RecordBuilder, Records, Timestamp, Value};
-use vigil_query::{Case, FieldTest, Filter, Glob, Set};
+use vigil_model::{List, RecordBuilder, Records, Timestamp, Value};
+use vigil_query::{Case, FieldTest, Filter, Glob, Matcher, Set};
 
 use crate::world;
 
@@ -88,7 +88,9 @@ proptest! {
         crowded in prop::bool::weighted(0.3),
     ) {
         if records.iter().flatten().any(|record| filter.matches(&record)) {
-            prop_assert!(Held::among_ids(&records, crowded).admits(&filter), "{:?}", Prune::of(&filter));
+            let terms = Held::among_ids(&records, crowded);
+            let prune = Prune::of(&filter);
+            prop_assert!(prune.holds(&terms) && prune.holds_of_undecoded(&terms), "{:?}", prune);
         }
     }
 }
@@ -135,6 +137,57 @@ proptest! {
                     let passes = records.iter().flatten().any(|record| filter.matches(&record));
                     prop_assert!(!passes || terms.admits(&filter), "{:?}", filter);
                 }
+            }
+        }
+    }
+}
+
+/// Returns a record whose field `src` is a list of this item.
+fn with_list(item: &str) -> Records {
+    let mut items = Vec::new();
+    Value::Str(item).encode(&mut items);
+    with_field("src", Value::List(List::from_encoded(&items)))
+}
+
+fn with_field(name: &str, value: Value<'_>) -> Records {
+    let mut builder = RecordBuilder::new();
+    builder.push(name, value);
+    let mut records = Records::new();
+    records.push(&mut builder, Timestamp(0), false).expect("small");
+    records
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(500))]
+
+    #[test]
+    fn an_object_in_a_list_is_found_by_its_decoded_text(
+        text in world::text_with_escapes(),
+        from in 0usize..20,
+        len in 1usize..30,
+        crowded in prop::bool::weighted(0.1),
+    ) {
+        // The `"}` of the object would complete this colour code.
+        prop_assume!(!text.ends_with("\x1b[31"));
+        let records = with_list(&world::object(&text));
+        let record = records.get(0).expect("one record");
+        let terms = Held::among_ids(&records, crowded);
+        // Outside a list, the same text gets no decoded words.
+        let undecoded = Held::among_ids(&with_field("src", Value::Str(&world::object(&text))), crowded);
+        let shown = vigil_query::decolorize(&text).unwrap_or_else(|| text.clone());
+        let words = vigil_query::words::words(&shown).map(|word| FieldTest::Phrase(word.to_owned()));
+        for test in words.chain(tests_of(&text, from, len)).chain(tests_of(&shown, from, len)) {
+            let is_by_path = Filter::field("src.ip", test.clone()).matches(&record);
+            let is_of_whole_value = matches!(
+                test,
+                FieldTest::Exact(_) | FieldTest::ExactPrefix(_) | FieldTest::In(_) | FieldTest::Like(..)
+            );
+            for filter in [Filter::any(test.clone()), Filter::field("src", test.clone()), Filter::field("src.ip", test)] {
+                let matches = filter.matches(&record);
+                prop_assert!(matches || !is_by_path || is_of_whole_value, "not found: {:?}", filter);
+                prop_assert_eq!(Matcher::new(&filter).matches(&record), matches, "{:?}", filter);
+                prop_assert!(!matches || terms.admits(&filter), "pruned: {:?}", filter);
+                prop_assert!(!matches || Prune::of(&filter).holds_of_undecoded(&undecoded), "undecoded: {:?}", filter);
             }
         }
     }
@@ -193,6 +246,10 @@ fn bodies_that_cannot_match_are_pruned() {
     ];
     for text in absent {
         assert!(pruned(text), "{text}");
+    }
+    for text in ["timeout", "cons*", "host:db-07", "status:500", "10.2.33.45", "4f5a6b7c98", "user:*", "*usedx*"] {
+        let query = vigil_query::parse(text, Timestamp(0)).expect(text);
+        assert!(!Prune::of(&query.filter).holds_of_undecoded(&terms), "{text}");
     }
     assert_eq!(Prune::of(&Filter::Not(Box::new(Filter::All))), Prune::All);
 }

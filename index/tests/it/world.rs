@@ -54,6 +54,18 @@ pub(crate) fn text() -> impl Strategy<Value = String> {
     prop_oneof![8 => vec((word(), separator), 0..7).prop_map(joined), 1 => Just("10.2.33.44".to_owned()), 1 => "\\PC{0,6}"]
 }
 
+/// Generates a text in which JSON escapes the characters between words.
+pub(crate) fn text_with_escapes() -> impl Strategy<Value = String> {
+    let escaped = prop::sample::select(vec!["\n", "\t", "\r\n", "\x08", "\x0c", "\0", "\x1f", "\"", "\\", "\\n"]);
+    vec((escaped, prop_oneof![word(), text()]), 1..4)
+        .prop_map(|parts| parts.iter().map(|(escaped, text)| format!("{escaped}{text}")).collect())
+}
+
+/// Returns an object as it is stored in a list.
+pub(crate) fn object(text: &str) -> String {
+    serde_json::json!({ "ip": text }).to_string()
+}
+
 /// An owned value, to be encoded later.
 #[derive(Clone, Debug)]
 enum Plain {
@@ -79,7 +91,10 @@ fn plain() -> impl Strategy<Value = Plain> {
             1 => vec(any::<u8>(), 0..4).prop_map(Plain::Bytes),
             1 => any::<i64>().prop_map(Plain::Time),
         ];
-    leaf.prop_recursive(2, 6, 3, |inner| vec(inner, 0..4).prop_map(Plain::List))
+    leaf.prop_recursive(2, 6, 3, |inner| {
+        let object = text_with_escapes().prop_map(|text| Plain::Text(object(&text)));
+        vec(prop_oneof![2 => inner, 1 => object], 0..4).prop_map(Plain::List)
+    })
 }
 
 fn encode(value: &Plain, out: &mut Vec<u8>) {

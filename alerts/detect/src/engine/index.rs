@@ -6,6 +6,7 @@ use std::fmt::Write;
 use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
 use vigil_model::Value;
 use vigil_model::limits::NESTING_MAX;
+use vigil_query::escapes::decoded_object;
 use vigil_query::words::fold;
 use vigil_query::{Fields, decolorize};
 
@@ -133,7 +134,12 @@ impl Texts {
         match value {
             Value::Null => {}
             Value::List(list) if depth < NESTING_MAX => {
-                list.iter().for_each(|item| self.search(&item, depth + 1, folded, emit));
+                for item in list.iter() {
+                    self.search(&item, depth + 1, folded, emit);
+                    if let Some(decoded) = decoded_object(&item) {
+                        self.search(&Value::Str(&decoded), depth + 1, folded, emit);
+                    }
+                }
             }
             Value::List(_) => {}
             Value::Str(text) if text.len() > self.longest => {}

@@ -23,8 +23,8 @@ const STORED: [&str; 11] = [
     "EventID",
     "x.y",
 ];
-const PIECES: [&str; 16] =
-    ["err", "\x1b[1m", "a", "B", "ab", "\\", "cmd", "CMD", ".exe", "1", "12", "k", "\u{212a}", "é", "É", " "];
+const PIECES: [&str; 17] =
+    ["\n", "err", "\x1b[1m", "a", "B", "ab", "\\", "cmd", "CMD", ".exe", "1", "12", "k", "\u{212a}", "é", "É", " "];
 
 fn text() -> impl Strategy<Value = String> {
     vec(select(&PIECES[..]), 0..5).prop_map(|pieces| pieces.concat())
@@ -95,6 +95,7 @@ fn event() -> impl Strategy<Value = Vec<u8>> {
             let mut items = Vec::new();
             Value::Str("ab").encode(&mut items);
             Value::Str(text).encode(&mut items);
+            Value::Str(&serde_json::json!({ "x": text }).to_string()).encode(&mut items);
             let value = match kind {
                 0 => Value::Null,
                 1 => Value::Int(text.len() as i64),
@@ -136,6 +137,25 @@ proptest! {
         prop_assume!(record.get("event_id").is_none());
         let query = crate::as_query(&source, &filter).with_common_fields();
         prop_assert_eq!(query.matches(&record), !EachRule::new(&[of(source, filter)]).matches(&record).is_empty(), "{}", query);
+    }
+}
+
+#[test]
+fn a_keyword_is_found_behind_an_escape_in_a_list() {
+    let mut items = Vec::new();
+    Value::Str(r#"{"cause":{"stack":"at x\nBankTimeout: \"late\" in C:\\app"}}"#).encode(&mut items);
+    let mut builder = RecordBuilder::new();
+    builder.push("errors", Value::List(List::from_encoded(&items)));
+    let mut bytes = Vec::new();
+    builder.finish(Timestamp(0), false, &mut bytes).expect("small");
+    let record = Record::validate(&bytes).expect("canonical");
+    let glob = Glob::plain(r#""late" in c:\app"#).with_open_start().with_open_end();
+    for test in [FieldTest::Phrase("BankTimeout".to_owned()), FieldTest::Like(glob, Case::Folded)] {
+        let named = ["errors", "errors.cause", "errors.cause.stack"].map(|name| Filter::field(name, test.clone()));
+        for filter in named.into_iter().chain([Filter::any(test.clone())]) {
+            let rules = RuleSet::new(vec![of(LogSource::default(), filter.clone())]);
+            assert_eq!(rules.matches(&record, &mut Scratch::default()).len(), 1, "{filter}");
+        }
     }
 }
 

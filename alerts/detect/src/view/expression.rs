@@ -101,7 +101,7 @@ impl Expression {
         // Unlike the texts of other expressions, these values keep their types.
         match self {
             Expression::Common(field) => return common(*field, record).map(encoded),
-            Expression::InLists => return record.in_lists(name).map(|reached| encoded(reached.value())),
+            Expression::InLists => return record.in_lists(name).map(|reached| encoded(reached.searched())),
             _ => {}
         }
         let mut texts = self.texts(name, record);

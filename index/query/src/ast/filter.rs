@@ -145,8 +145,9 @@ pub enum FieldTest {
         /// Upper bound; `None` is open.
         high: Option<(Bound, bool)>,
     },
-    /// The test holds for the value as it is stored. Other tests also try a text without its terminal colours, and follow
-    /// paths into lists. This has no syntax: it comes from [`parse_policy`](crate::common::parse_policy).
+    /// The test holds for the value as it is stored. Other tests also try a text without its terminal colours, decode
+    /// the objects in lists, and follow paths into them. This has no syntax: it comes from
+    /// [`parse_policy`](crate::common::parse_policy).
     Verbatim(#[serde(deserialize_with = "nested")] Box<FieldTest>),
 }
 

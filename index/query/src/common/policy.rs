@@ -2,7 +2,7 @@
 //!
 //! An upgrade must not change which events one selects, so its text records what it means:
 //!
-//! | text | common fields | without colours | paths into lists |
+//! | text | common fields | without colours, and with objects decoded | paths into lists |
 //! |---|---|---|---|
 //! | inside `search(…)` | yes | yes | yes |
 //! | before [`SEARCH_MARK`] | spelled out | yes | yes |

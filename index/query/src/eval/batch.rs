@@ -43,7 +43,7 @@ impl<'a> ValueTest<'a> {
     }
 
     /// Returns texts of which every matching value contains at least one (with or without its colours), or
-    /// `None` if none are known.
+    /// `None` if none are known. A list may have them only once its objects are decoded.
     pub fn required(&self) -> Option<Vec<RequiredText<'a>>> {
         let folded = |needle| RequiredText(Search::Folded(needle));
         let longest =

@@ -76,7 +76,7 @@ fn share_item(left: &Value<'_>, right: &Value<'_>) -> bool {
 /// Calls `test` with what a name refers to: the time, a field, or the values at that path in the event's lists.
 pub(super) fn with_field<F: Fields>(event: &F, name: &str, test: impl FnOnce(Option<Value<'_>>) -> bool) -> bool {
     let field = if name == TIME_FIELD { event.event_time().map(Value::Time) } else { event.resolve(name) };
-    if field.is_some() { test(field) } else { test(event.in_lists(name).as_ref().map(Reached::value)) }
+    if field.is_some() { test(field) } else { test(event.in_lists(name).as_ref().map(Reached::searched)) }
 }
 
 fn holds(left: &Value<'_>, relation: Relation, right: &Value<'_>) -> bool {

@@ -9,6 +9,7 @@ use super::fields::{relate, with_field};
 use super::predicate::Test;
 use super::prefilters::Prefilters;
 use super::{Batch, RowSet, ValueTest};
+use crate::escapes::may_have_object;
 use crate::filter::TIME_FIELD;
 use crate::{Field, FieldTest, Fields, Filter, Query, Relation, Set, TimeRange};
 
@@ -102,13 +103,13 @@ impl Node {
             Node::Not(inner) => !inner.matches(event),
             Node::And(parts) => parts.iter().all(|part| part.matches(event)),
             Node::Or(parts, prefilters) => match (prefilters, event.raw()) {
-                (Some(prefilters), Some(bytes)) if !may_be_coloured(bytes) => {
+                (Some(prefilters), Some(bytes)) if !may_have_other_form(event, bytes) => {
                     prefilters.any(bytes, |part| parts[part].matches(event))
                 }
                 _ => parts.iter().any(|part| part.matches(event)),
             },
             Node::Any(test) => {
-                let may_hold = |bytes| test.may_hold_among(bytes) || may_be_coloured(bytes);
+                let may_hold = |bytes| test.may_hold_among(bytes) || may_have_other_form(event, bytes);
                 event.raw().is_none_or(may_hold) && event.some(&mut |value| test.holds(value))
             }
             Node::Time(test) => test.holds_of(event.event_time().map(Value::Time)),
@@ -165,6 +166,15 @@ impl Node {
             Node::And(parts) | Node::Or(parts, _) => parts.iter().map(Node::cost).fold(0, u32::saturating_add),
         }
     }
+}
+
+/// Whether a test may match a text that is not among the event's `bytes`: one without colours, or a decoded object.
+#[inline]
+fn may_have_other_form<F: Fields>(event: &F, bytes: &[u8]) -> bool {
+    // Most events have neither byte, and need only this one pass.
+    let Some(first) = memchr::memchr2(b'\x1b', b'\\', bytes) else { return false };
+    may_be_coloured(&bytes[first..])
+        || may_have_object(bytes) && event.some(&mut |value| matches!(value, Value::List(_)))
 }
 
 /// Merges the phrases of an OR that test the same field into one test, which scans each value once.

@@ -9,6 +9,7 @@ use super::compare::{order, satisfies, time_of, within};
 use super::fields::with_field;
 use super::predicate::{Forms, values};
 use super::span::type_of;
+use crate::escapes::decoded_object;
 use crate::number::Number;
 use crate::words::{ends_word, fold, goes_on, is_decimal, splits_number, starts_word};
 use crate::{Case, Field, FieldTest, Fields, Filter, GlobPart, Relation, decolorize};
@@ -66,6 +67,11 @@ impl FieldTest {
         if let FieldTest::ValueType(name) = self {
             return value.iter().chain(&items).any(|value| type_of(value) == name);
         }
+        let decoded: Vec<String> = match (forms, value) {
+            (Forms::StoredOrShown, Some(Value::List(_))) => items.iter().filter_map(decoded_object).collect(),
+            _ => Vec::new(),
+        };
+        let items: Vec<Value<'_>> = items.into_iter().chain(decoded.iter().map(|text| Value::Str(text))).collect();
         let colourless: Vec<String> = match forms {
             Forms::Stored => Vec::new(),
             Forms::StoredOrShown => items.iter().filter_map(|item| decolorize(item.as_str()?)).collect(),

@@ -14,6 +14,7 @@ use super::sequence::Sequence;
 use super::set::Texts;
 use super::span::{has_length, is_address_in, is_in_day, is_in_week, type_of};
 use super::text::with_text;
+use crate::escapes::decoded_object;
 use crate::{Bound, Case, Comparison, FieldTest, Glob, GlobPart, IpRange, Pattern, Set};
 
 /// A compiled [`FieldTest`].
@@ -50,7 +51,7 @@ pub(super) enum Test {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Forms {
     Stored,
-    /// Also without its terminal colours.
+    /// Also without its terminal colours and, for an object in a list, with its escapes decoded.
     StoredOrShown,
 }
 
@@ -253,7 +254,13 @@ fn some_form(value: &Value<'_>, forms: Forms, holds: impl Fn(&Value<'_>) -> bool
         let shown = item.as_str().and_then(decolorize);
         shown.is_some_and(|shown| !shown.is_empty() && holds(&Value::Str(&shown)))
     };
-    some_item(value, 0, &|item| holds(item) || forms == Forms::StoredOrShown && holds_as_shown(item))
+    let holds_as_decoded = |item: &Value<'_>| {
+        decoded_object(item).is_some_and(|text| holds(&Value::Str(&text)) || holds_as_shown(&Value::Str(&text)))
+    };
+    let is_list = matches!(value, Value::List(_));
+    some_item(value, 0, &|item| {
+        holds(item) || forms == Forms::StoredOrShown && (holds_as_shown(item) || is_list && holds_as_decoded(item))
+    })
 }
 
 /// Compiles a glob, using a simpler equivalent test where there is one.

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use vigil_model::{Record, Timestamp};
 use vigil_query::{Case, FieldTest, Filter, Glob, Matcher, Query, Set, parse};
 
-use crate::support::{NOW, Owned, encode, filter, pattern, record, text};
+use crate::support::{NOW, Owned, encode, filter, object, pattern, record, text};
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(3_000))]
@@ -20,14 +20,15 @@ proptest! {
 
     /// Needles are taken from the text itself, so that many of them match.
     #[test]
-    fn needles_from_the_haystack(hay in text(), more in text(), cut in any::<(usize, usize)>(), upper in any::<bool>()) {
+    fn needles_from_the_haystack(hay in text(), more in text(), cut in any::<(usize, usize)>(), upper in any::<bool>(), in_list in prop::bool::weighted(0.3)) {
         let hay = format!("{hay}{more}");
         let chars: Vec<char> = hay.chars().collect();
         let from = cut.0 % (chars.len() + 1);
         let to = from + cut.1 % (chars.len() - from + 1);
         let needle: String = chars[from..to].iter().collect();
         let needle = if upper { needle.to_uppercase() } else { needle };
-        let bytes = encode(NOW, &[("f".to_owned(), Owned::Str(hay))]);
+        let value = if in_list { Owned::List(vec![object(&hay)]) } else { Owned::Str(hay) };
+        let bytes = encode(NOW, &[("f".to_owned(), value)]);
         let record = Record::validate(&bytes).expect("canonical");
         let texts = vec![needle.clone(), "a".to_owned()];
         let set = || Set::Values(texts.clone());
@@ -250,6 +251,30 @@ fn events_match_as_the_guide_says() {
     ] {
         assert!(!is(no), "{no}");
     }
+}
+
+#[test]
+fn only_objects_in_lists_are_decoded() {
+    let text = |text: &str| Owned::Str(text.to_owned());
+    let error = r#"{"cause":{"stack":"at x\nBankTimeout: \"late\"\u0000nul \u001b[31mred C:\\temp"}}"#;
+    let fields = [
+        ("errors", Owned::List(vec![text(error)])),
+        ("paths", Owned::List(vec![text(r"C:\new\table")])),
+        ("message", text(r#"{"msg":"a\nline"}"#)),
+    ];
+    let is = |query: &str| matches(query, "2026-08-01T11:58:00Z", &fields);
+    for test in ["BankTimeout", "Bank*", r#""x\nBankTimeout""#, r#"*`: "lat`*"#, "nul", "red", r"`C:\temp`"] {
+        for field in ["", "errors:", "errors.cause:", "errors.cause.stack:"] {
+            assert!(is(&format!("{field}{test}")) && !is(&format!("NOT {field}{test}")), "{field}{test}");
+        }
+    }
+    assert!(is("new table nline") && !is("emp OR ew OR able OR line"));
+    assert!(is("*one1* OR *two2* OR *three* OR *four* OR *five* OR *seven* OR *eleven* OR *twelve* OR *`\"late\"`*"));
+
+    let bytes = encode(NOW, &fields.map(|(name, value)| (name.to_owned(), value)));
+    let record = Record::validate(&bytes).expect("canonical");
+    let policy = vigil_query::common::parse_policy("BankTimeout", NOW).expect("valid").filter;
+    assert!(!policy.matches(&record) && !Matcher::new(&policy).matches(&record), "a verbatim policy keeps its meaning");
 }
 
 #[test]

@@ -250,7 +250,14 @@ pub(crate) fn value() -> impl Strategy<Value = Owned> {
         1 => vec(any::<u8>(), 0..3).prop_map(Owned::Bytes),
         1 => time().prop_map(Owned::Time),
     ];
-    leaf.prop_recursive(2, 6, 3, |inner| vec(inner, 0..3).prop_map(Owned::List))
+    leaf.prop_recursive(2, 6, 3, |inner| {
+        vec(prop_oneof![3 => inner, 1 => text().prop_map(|text| object(&text))], 0..3).prop_map(Owned::List)
+    })
+}
+
+/// Returns an object as it is stored in a list.
+pub(crate) fn object(text: &str) -> Owned {
+    Owned::Str(serde_json::json!({ "c": text }).to_string())
 }
 
 impl Owned {

@@ -11,7 +11,7 @@ use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
 use vigil_crdt::archive::INDEX_MAGIC as MAGIC;
 use vigil_crdt::stored::Codec;
 use vigil_crdt_rocksdb::ZstdCodec;
-use vigil_index::{TERMS_VERSION, WORDS_END};
+use vigil_index::{TERMS_VERSION, UNDECODED_TERMS_VERSION, WORDS_END};
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Hash, NodeId, Reader, Timestamp};
 use vigil_query::TimeRange;
@@ -21,6 +21,8 @@ use crate::base::limits::{COLD_DICTIONARY_BYTES_MAX, COLD_FILTER_BYTES_MAX};
 
 const VERSION: u8 = 1;
 const SIGNATURE_DOMAIN: &str = "vigil cold storage index v1";
+/// Offset of the version of the terms.
+const TERMS_VERSION_AT: usize = 9;
 /// Size of the fields before the head.
 const FRONT_BYTES: usize = 14;
 const SIGNATURE_BYTES: usize = 64;
@@ -92,6 +94,7 @@ fn part_hash(part: &[u8]) -> PartHash {
 pub(super) struct Head {
     pub(super) object: Hash,
     pub(super) signer: NodeId,
+    pub(super) terms_version: u8,
     minutes: Ranges,
     dictionary_plain_bytes: usize,
     dictionary: Range<usize>,
@@ -121,7 +124,7 @@ impl Head {
         let mut reader = Reader(first);
         let mut read = || Some((reader.array::<8>()?, reader.array::<2>()?, reader.u32()? as usize));
         let (magic, versions, length) = read().ok_or(UnusableIndex::Damaged)?;
-        if magic == *MAGIC && versions != [VERSION, TERMS_VERSION] {
+        if magic == *MAGIC && !matches!(versions, [VERSION, TERMS_VERSION | UNDECODED_TERMS_VERSION]) {
             return Err(UnusableIndex::Version);
         }
         let is_plausible = magic == *MAGIC && length <= HEAD_BYTES_MAX;
@@ -133,14 +136,15 @@ impl Head {
         let end = Head::end(first)?;
         let signed = first.get(..end).and_then(<[u8]>::split_last_chunk::<SIGNATURE_BYTES>);
         let (signed, signature) = signed.ok_or(UnusableIndex::Damaged)?;
-        let head = Head::read(&mut Reader(&signed[FRONT_BYTES..]), end).ok_or(UnusableIndex::Damaged)?;
+        let head = Head::read(&mut Reader(&signed[FRONT_BYTES..]), signed[TERMS_VERSION_AT], end);
+        let head = head.ok_or(UnusableIndex::Damaged)?;
         let message = Hash::of(SIGNATURE_DOMAIN, signed).0;
         let key = VerifyingKey::from_bytes(&head.signer.0);
         let verified = key.and_then(|key| key.verify_strict(&message, &Signature::from_bytes(signature)));
         verified.map(|()| head).map_err(|_| UnusableIndex::Damaged)
     }
 
-    fn read(reader: &mut Reader<'_>, parts_start: usize) -> Option<Head> {
+    fn read(reader: &mut Reader<'_>, terms_version: u8, parts_start: usize) -> Option<Head> {
         let object = Hash(reader.array()?);
         let signer = NodeId(reader.array()?);
         let mut length = |most: usize| Some(reader.u32()? as usize).filter(|length| *length <= most);
@@ -150,7 +154,7 @@ impl Head {
         let filter = dictionary.end..dictionary.end + filter_bytes;
         let hashes = (0..=filter_bytes.div_ceil(PAGE_BYTES)).map(|_| reader.array()).collect::<Option<_>>()?;
         let minutes = ranges::decode(reader)?;
-        Some(Head { object, signer, minutes, dictionary_plain_bytes, dictionary, filter, hashes })
+        Some(Head { object, signer, terms_version, minutes, dictionary_plain_bytes, dictionary, filter, hashes })
     }
 
     /// Whether the object may have events of this time.
@@ -237,7 +241,7 @@ mod tests {
                 *at.get_mut(&mut stored) = byte;
             }
             let Ok(end) = Head::end(&stored) else { return Ok(()) };
-            let Some(head) = Head::read(&mut Reader(&stored[FRONT_BYTES..]), end) else { return Ok(()) };
+            let Some(head) = Head::read(&mut Reader(&stored[FRONT_BYTES..]), TERMS_VERSION, end) else { return Ok(()) };
             prop_assert_eq!(head.page_at(head.filter_bytes() - 1).bytes.end, head.filter.end);
             let part = head.dictionary().and_then(|part| stored.get(part.bytes));
             if let Some(Ok(dictionary)) = part.map(|part| Dictionary::parse(&head, part)) {

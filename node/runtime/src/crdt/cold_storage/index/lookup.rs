@@ -8,7 +8,7 @@ use std::sync::Arc;
 use quick_cache::sync::{Cache, DefaultLifecycle};
 use quick_cache::{DefaultHashBuilder, OptionsBuilder, Weighter};
 use vigil_crdt::control::ColdObject;
-use vigil_index::{Prune, Terms};
+use vigil_index::{Prune, Terms, UNDECODED_TERMS_VERSION};
 use vigil_model::{Hash, NodeId};
 use vigil_query::TimeRange;
 
@@ -115,7 +115,11 @@ impl StoredIndex<'_> {
             bytes: Cell::new(start.bytes.len()),
             failure: OnceCell::new(),
         };
-        let may_match = start.head.overlaps(time) && prune.holds(&lookup);
+        let may_match = start.head.overlaps(time)
+            && match start.head.terms_version {
+                UNDECODED_TERMS_VERSION => prune.holds_of_undecoded(&lookup),
+                _ => prune.holds(&lookup),
+            };
         lookup.failure.into_inner().map_or(Ok((may_match, lookup.bytes.get() as u64)), Err)
     }
 

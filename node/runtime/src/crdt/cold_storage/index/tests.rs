@@ -148,6 +148,7 @@ fn an_index_that_was_written_earlier_still_admits_its_event() {
         assert!(probe.may_match(filter), "{filter}");
     }
     assert!(!probe.may_match("refunded") && !probe.may_match("status:404"));
+    assert!(probe.may_match("rom"), "in terms of this version, `from` may be `rom` behind an escape");
 }
 
 /// Earlier releases remove what parses as another object with the same blocks.
