@@ -1,6 +1,6 @@
 //! Policies: the stored filters that grant access, keep, drop or delete.
 //!
-//! An upgrade must not change which events one selects, so its text records what it means:
+//! An upgrade may correct a search, but must not give a policy a new meaning. Its text therefore records what it means:
 //!
 //! | text | common fields | without colours, and with objects decoded | paths into lists |
 //! |---|---|---|---|

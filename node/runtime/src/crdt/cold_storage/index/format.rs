@@ -33,7 +33,7 @@ const MINUTE_NS: i64 = 60_000_000_000;
 /// Added to the minutes since 1970, so that none is negative.
 const MINUTE_BIAS: i64 = 1 << 28;
 
-type PartHash = [u8; 16];
+pub(super) type PartHash = [u8; 16];
 
 /// The reason why an index is not used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -108,7 +108,7 @@ pub(super) struct Part {
     /// 0 for the dictionary; the pages follow.
     pub(super) number: usize,
     pub(super) bytes: Range<usize>,
-    hash: PartHash,
+    pub(super) hash: PartHash,
 }
 
 impl Part {

@@ -14,7 +14,7 @@ use vigil_query::TimeRange;
 
 use super::file::IndexFile;
 use super::filter::{BLOCK_BYTES, block_may_hold, block_start};
-use super::format::{Dictionary, Head, PAGE_BYTES, Part, UnusableIndex};
+use super::format::{Dictionary, Head, PAGE_BYTES, Part, PartHash, UnusableIndex};
 use super::{is_indexed, name_for};
 use crate::base::limits::COLD_INDEX_CACHE_BYTES;
 use crate::crdt::cold_storage::ColdStorage;
@@ -33,8 +33,12 @@ pub(crate) enum Verdict {
     Unindexed,
 }
 
-/// Checked parts of indexes, by the hash of the object and [`Part::number`]. The head has no number.
-pub(crate) struct IndexCache(Cache<(Hash, Option<usize>), Cached, ByBytes>);
+/// The hash of an object, and that of a part of its index, or `None` for the head. An index may be written again, and
+/// the parts of one must never be read with the head of another.
+type Key = (Hash, Option<PartHash>);
+
+/// Checked parts of indexes.
+pub(crate) struct IndexCache(Cache<Key, Cached, ByBytes>);
 
 #[derive(Clone)]
 enum Cached {
@@ -52,8 +56,8 @@ struct Start {
 #[derive(Clone)]
 struct ByBytes;
 
-impl Weighter<(Hash, Option<usize>), Cached> for ByBytes {
-    fn weight(&self, _: &(Hash, Option<usize>), cached: &Cached) -> u64 {
+impl Weighter<Key, Cached> for ByBytes {
+    fn weight(&self, _: &Key, cached: &Cached) -> u64 {
         const ENTRY_BYTES: usize = 256;
         let bytes = match cached {
             Cached::Start(start) => 2 * start.bytes.len(),
@@ -165,7 +169,7 @@ impl Lookup<'_> {
             part.check(&bytes)?;
             Ok(parse(bytes)?)
         };
-        let cached = self.index.cache.0.get_or_insert_with(&(self.index.object, Some(part.number)), fetch);
+        let cached = self.index.cache.0.get_or_insert_with(&(self.index.object, Some(part.hash)), fetch);
         cached.map_err(|error| self.failure.set(error)).ok()
     }
 
@@ -236,6 +240,7 @@ impl ColdStorage {
                 tracing::debug!(name, %why, "an index in cold storage is not used");
                 // Its author may have written it again, with another salt.
                 self.index_forms.remove(&object.hash);
+                self.indexes.0.remove(&(object.hash, None));
                 Ok((Verdict::Unindexed, 0))
             }
         }
