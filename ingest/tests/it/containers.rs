@@ -134,3 +134,12 @@ fn an_object_keeps_its_fields_above_a_stack_trace() {
     "#]]
     .assert_eq(&show(&decoder_config(Format::Cri), body));
 }
+
+#[test]
+fn a_busy_stream_does_not_hold_back_the_last_event_of_a_quiet_one() {
+    let lines = "2026-08-01T12:00:00Z stderr F disk full\n2026-08-01T12:00:02Z stdout F GET /\n";
+    let mut batch = Batch::new(Class::Logs);
+    let mut decoder = Decoder::new(decoder_config(Format::Cri));
+    decoder.feed(lines.as_bytes(), NOW, &mut batch);
+    assert_eq!((batch.accepted(), decoder.held()), (1, Some(vec![2])));
+}

@@ -12,6 +12,7 @@ mod cri;
 mod docker;
 
 use std::borrow::Cow;
+use std::time::Duration;
 
 use vigil_model::Timestamp;
 
@@ -26,6 +27,9 @@ use crate::multiline::{Multiline, Rule};
 use crate::split::Line;
 use crate::text::INVALID_UTF8;
 use crate::{DecoderConfig, Format, Refusal};
+
+/// A program writes the lines of one event at once.
+const CONTINUED_WITHIN: Duration = Duration::from_secs(1);
 
 /// The metadata of a line part.
 #[derive(Clone, Debug, Default)]
@@ -109,6 +113,8 @@ struct Stream {
     /// The metadata of the first line in the joiner, and the line numbers of all joined parts.
     first: Head,
     joined: Vec<u64>,
+    /// When its last part was written.
+    last_written: Option<Timestamp>,
 }
 
 impl Containers {
@@ -169,6 +175,12 @@ impl Streams {
     }
 
     fn part(&mut self, number: u64, part: Part<'_>, sink: &mut Sink<'_>) {
+        // A busy stream keeps the file from ever being idle, and must not hold back the last event of a quiet one.
+        for other in
+            self.open.iter_mut().filter(|stream| stream.name != part.stream && stream.has_ended_by(part.head.time))
+        {
+            other.flush_joined(sink);
+        }
         let at = self.open.iter().position(|stream| stream.name == part.stream);
         let at = at.unwrap_or_else(|| self.open(&part.stream, sink));
         self.open[at].part(number, part, sink);
@@ -188,6 +200,7 @@ impl Streams {
             lines: 0,
             first: Head::default(),
             joined: Vec::new(),
+            last_written: None,
         });
         self.open.len() - 1
     }
@@ -205,6 +218,12 @@ impl Stream {
         self.begun.as_ref().is_some_and(|begun| waited(begun) < PART_SECONDS * 1_000_000_000)
     }
 
+    /// Whether it has been quiet for too long at this time for its pending event to go on.
+    fn has_ended_by(&self, time: Option<Timestamp>) -> bool {
+        let is_quiet = self.last_written.zip(time).is_some_and(|(last, time)| last.plus(CONTINUED_WITHIN) < time);
+        is_quiet && self.begun.is_none()
+    }
+
     /// Whether the line that has begun may belong to the pending event.
     fn may_be_continued(&self) -> bool {
         self.is_configured || self.begun.as_ref().is_some_and(|begun| begun.text.starts_with([' ', '\t']))
@@ -218,6 +237,7 @@ impl Stream {
     }
 
     fn part(&mut self, number: u64, part: Part<'_>, sink: &mut Sink<'_>) {
+        self.last_written = part.head.time;
         let full = |begun: &mut PartialLine| begun.text.len() + part.text.len() > JOINED_BYTES_MAX;
         if let Some(begun) = self.begun.take_if(full) {
             self.line(begun.numbers, begun.head, &begun.text, sink);
