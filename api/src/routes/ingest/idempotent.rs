@@ -77,11 +77,13 @@ pub(crate) async fn ingest(
 /// Gives each set of labels a key space of its own. Sites may send the same text under the same key, and their sources'
 /// labels make different events of it.
 async fn with_labels(app: &App, key: Hash, labels: &[(String, String)]) -> Result<Hash, Refusal> {
+    // A file is the same however its name is spelled, and earlier releases ignore that name.
+    let labels = Vec::from_iter(labels.iter().filter(|(name, _)| name != super::FILE_PATH));
     // Earlier releases have stored their receipts under the plain key.
     if labels.is_empty() || app.backend.ingest().idempotency(key).await?.is_some() {
         return Ok(key);
     }
-    let labels = serde_json::to_vec(labels).expect("pairs of strings");
+    let labels = serde_json::to_vec(&labels).expect("pairs of strings");
     Ok(Hash::of(LABELS_DOMAIN, &[&key.0[..], &labels].concat()))
 }
 
