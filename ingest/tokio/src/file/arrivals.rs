@@ -141,6 +141,8 @@ impl Arrivals {
         let mut new_directories = BTreeSet::new();
         // The first paths of unopened files that are being renamed, by cookie.
         let mut moving = BTreeMap::new();
+        // The cookies of files that a scan has found under their earlier name.
+        let mut known = BTreeSet::new();
         // New compressed files, by the path of their original.
         let mut packed = BTreeMap::new();
         for Notice { watch, flags, cookie, path } in self.notices() {
@@ -162,7 +164,8 @@ impl Arrivals {
                 if is_directory && is_wanted {
                     new_directories.insert(path.clone());
                 }
-                if let Some(first_path) = moving.remove(&cookie).or_else(|| is_wanted.then(|| path.clone())) {
+                let is_new = is_wanted && !known.remove(&cookie);
+                if let Some(first_path) = moving.remove(&cookie).or_else(|| is_new.then(|| path.clone())) {
                     self.add_unopened(path, first_path);
                 }
             } else if let Some(first_path) = self.unopened.remove(&path) {
@@ -173,6 +176,8 @@ impl Arrivals {
                 } else {
                     news.missed.push(first_path);
                 }
+            } else if is_wanted && flags.contains(ReadFlags::MOVED_FROM) {
+                known.insert(cookie);
             }
         }
         news.missed.extend(moving.into_values());

@@ -32,7 +32,7 @@ impl Watcher {
         }
         for path in news.missed {
             // Rotation makes and removes files whose lines are elsewhere.
-            if !self.positions.logs().has_rotated(&path) {
+            if !self.positions.logs().has_rotated(&path) && !is_of_editor(&path) {
                 self.report(Gap { path, offset: 0, bytes: 0, found: self.seconds() });
             }
         }
@@ -93,6 +93,11 @@ impl Watcher {
             }
         }
     }
+}
+
+/// Whether an editor makes such a file for a moment while it saves another. Vim tries whether it may write `4913`.
+fn is_of_editor(path: &str) -> bool {
+    ["~", ".swp", ".swx", "/4913"].iter().any(|ending| path.ends_with(ending))
 }
 
 fn identified(file: File) -> io::Result<(FileId, File)> {

@@ -103,7 +103,14 @@ impl Unknown<'_> {
         originals.sort_by_key(|mark| std::cmp::Reverse(mark.at));
         let mut relation = Relation::Unrelated;
         for mark in originals {
-            let likeness = if mark.packed { Likeness::Copy } else { self.content.compare(mark)? };
+            let likeness = if !mark.packed {
+                self.content.compare(mark)?
+            } else if mark.head.begins(self.content.file)? {
+                Likeness::Copy
+            } else {
+                // Tables that were compressed in one second have the same time and the same first line.
+                Likeness::Different
+            };
             match likeness {
                 Likeness::Copy => return Ok(Relation::Continues(mark.clone())),
                 Likeness::Shorter if self.may_be_earlier_copy(head, mark, positions) => {

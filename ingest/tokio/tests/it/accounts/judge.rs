@@ -233,9 +233,9 @@ impl Case<'_> {
         let generation = &self.writer.generations[file];
         let Some(rotated) = generation.rotated else { return false };
         let is_listed = self.writer.style.olddir == OldDir::Listed;
-        // Each new name in a listed directory looks like a new file.
+        // A compressed file in a listed directory looks like a new one.
         let is_compressed = self.writer.style.compress != Compress::Never;
-        if is_listed && (is_compressed || generation.deleted.is_some()) && Path::new(&gap.path) != self.writer.log {
+        if is_listed && is_compressed && Path::new(&gap.path) != self.writer.log {
             return true;
         }
         let first_line = self.writer.lines.iter().find(|line| line.file == file);
