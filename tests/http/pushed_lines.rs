@@ -37,6 +37,11 @@ fn counts(client: &Client, run: usize) -> [u64; 4] {
 fn every_member_of_a_new_cluster_reads_the_lines_of_agents() {
     let cluster = Cluster::start(2);
     for (run, site) in cluster.sites.iter().enumerate() {
+        // A member that has just joined takes a moment to learn the founder's defaults.
+        site.wait("it reads lines", |site| {
+            send(&site.client(), 9);
+            !site.client().get("/v1/status", &[]).expect("the node answers").text.contains("unparsed_lines")
+        });
         send(&site.client(), run);
         assert_eq!(counts(&site.client(), run), [9, 6, 3, 3]);
     }

@@ -46,11 +46,11 @@ impl Ledger {
         Ledger { log, admin, cache: Mutex::default() }
     }
 
-    /// Returns the edition of the defaults that the founder has declared, unless this node is the founder.
+    /// Returns the edition of the defaults that the founder has, unless this node is the founder.
     pub(crate) fn defaults_of_founder(&self) -> Option<u32> {
         let control = self.log.members.snapshot();
-        let founder = control.founder().filter(|founder| *founder != self.me())?;
-        control.storage_policy(&founder).map(|policy| policy.defaults)
+        let is_other = control.founder().is_some_and(|founder| founder != self.me());
+        is_other.then(|| control.defaults())
     }
 
     pub(crate) fn me(&self) -> NodeId {
