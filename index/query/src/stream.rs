@@ -3,6 +3,9 @@
 //! Clients of Loki and VictoriaLogs name their stream labels when they push. The labels become ordinary fields, and their
 //! names are stored in [`STREAM_FIELDS`]. Values are not repeated there, so whatever scrubs or removes a field also changes
 //! the stream. Events from other inputs have the well-known fields of [`roles::LABELS`] as labels.
+//!
+//! An event that has gained the fields of its line also lists the other fields that its client has sent, as in
+//! `app,env;only|message|trace_id|`. Such clients get back only those.
 
 pub use vigil_model::roles::STREAM_FIELDS;
 use vigil_model::{Hash, roles};
@@ -15,6 +18,8 @@ pub const SOURCE: &str = "source";
 const OWN_SOURCE: &str = ";source";
 /// Follows the list when the line was parsed into fields during ingestion.
 const PARSED: &str = ";parsed";
+/// Precedes the fields that are shown besides the labels. Each stands between two bars.
+const ONLY: &str = ";only";
 
 /// Flags stored in [`STREAM_FIELDS`] for a pushed event.
 #[derive(Clone, Copy, Debug, Default)]
@@ -59,7 +64,41 @@ impl<'a> Stream<'a> {
 
     /// Returns the value of [`STREAM_FIELDS`] with additional labels.
     pub fn with_labels(self, more: impl Iterator<Item = &'a str>) -> String {
-        stream_fields(self.labels().chain(more), self.sent())
+        let text = stream_fields(self.labels().chain(more), self.sent());
+        self.shown().and_then(|shown| Stream::of(Some(&text)).showing(shown)).unwrap_or(text)
+    }
+
+    /// Returns the value of [`STREAM_FIELDS`] that hides every field but the labels, these, and those that are listed
+    /// already. Returns `None` if the event has no stream, or a name cannot be listed.
+    pub fn showing<'n>(self, fields: impl Iterator<Item = &'n str>) -> Option<String> {
+        let text = self.0?;
+        let head = text.strip_suffix(PARSED).unwrap_or(text);
+        let mut listed = String::with_capacity(text.len() + 64);
+        listed.push_str(head);
+        if !self.has_gained_fields() {
+            if head.contains('|') {
+                return None;
+            }
+            listed.extend([ONLY, "|"]);
+        }
+        for name in fields.filter(|name| !matches!(*name, STREAM_FIELDS | SOURCE) && !self.has_label(name)) {
+            if name.contains([',', ';', '|']) {
+                return None;
+            }
+            listed.extend([name, "|"]);
+        }
+        listed.push_str(&text[head.len()..]);
+        Some(listed)
+    }
+
+    /// Whether the event has fields from its line, which its client has not sent.
+    pub fn has_gained_fields(self) -> bool {
+        self.shown().is_some()
+    }
+
+    fn shown(self) -> Option<impl Iterator<Item = &'a str>> {
+        let (head, list) = self.0?.split_once('|')?;
+        head.ends_with(ONLY).then(|| list.split_terminator('|').filter(|name| *name != PARSED))
     }
 
     fn sent(self) -> Sent {
@@ -82,7 +121,11 @@ impl<'a> Stream<'a> {
 
     /// Whether the node added this field to a pushed event: clients do not get back what they did not send.
     pub fn hides(self, field: &str) -> bool {
-        field == STREAM_FIELDS || field == SOURCE && self.is_pushed() && !self.sent().source && !self.has_label(SOURCE)
+        match field {
+            STREAM_FIELDS => true,
+            SOURCE => self.is_pushed() && !self.sent().source && !self.has_label(SOURCE),
+            _ => self.shown().is_some_and(|mut shown| !shown.any(|name| name == field) && !self.has_label(field)),
+        }
     }
 }
 
@@ -115,19 +158,29 @@ pub fn not_pushed() -> Filter {
 
 /// Events that were pushed with this label, or without a stream.
 pub fn may_be_label(field: &str) -> Filter {
-    listed_or_not_pushed(&format!("(?:^|,){}(?:$|[,;])", regex::escape(field)))
+    unless_listed(FieldTest::Exists, &as_label(field))
 }
 
-/// Events whose field `source` [`Stream::hides`] does not hide.
-pub fn shows_source() -> Filter {
-    listed_or_not_pushed(&format!("(?:^|[,;]){SOURCE}(?:$|[,;])"))
+/// Events in which [`Stream::hides`] does not hide this field.
+pub fn shows(field: &str) -> Filter {
+    if field == SOURCE {
+        return unless_listed(FieldTest::Exists, &format!("(?:^|[,;]){SOURCE}(?:$|[,;])"));
+    }
+    let Ok(has_gained) = Pattern::built_in(&format!(r"{ONLY}\|")) else { return Filter::All };
+    unless_listed(FieldTest::Regex(has_gained), &format!(r"{}|\|{}\|", as_label(field), regex::escape(field)))
 }
 
-fn listed_or_not_pushed(expression: &str) -> Filter {
-    let Ok(listed) = Pattern::built_in(expression) else { return not_pushed() };
+fn as_label(field: &str) -> String {
+    format!("(?:^|,){}(?:$|[,;])", regex::escape(field))
+}
+
+/// All events but those whose [`STREAM_FIELDS`] passes `test` and does not match `expression`.
+fn unless_listed(test: FieldTest, expression: &str) -> Filter {
+    let tested = Filter::field(STREAM_FIELDS, test);
+    let Ok(listed) = Pattern::built_in(expression) else { return tested.negated() };
     let listed = Filter::field(STREAM_FIELDS, FieldTest::Regex(listed));
     // Written as a negation so that the index does not search its dictionary for a test that prunes nothing.
-    Filter::field(STREAM_FIELDS, FieldTest::Exists).and(listed.negated()).negated()
+    tested.and(listed.negated()).negated()
 }
 
 #[cfg(test)]
@@ -142,6 +195,21 @@ mod tests {
         assert!(!stream.has_label("host") && Stream::of(None).has_label("host"));
         let none = stream_fields([], Sent::default());
         assert!(Stream::of(Some(&none)).is_pushed() && Stream::of(Some(&none)).labels().next().is_none());
+    }
+
+    #[test]
+    fn only_what_was_sent_is_shown_beside_gained_fields() {
+        for parsed in [false, true] {
+            let open = stream_fields(["app"], Sent { source: false, parsed });
+            let closed = Stream::of(Some(&open)).showing(["app", "source_type"].into_iter()).unwrap();
+            let extended = Stream::of(Some(&closed)).showing(["city"].into_iter()).unwrap();
+            let text = Stream::of(Some(&extended)).with_labels(["env"].into_iter());
+            let stream = Stream::of(Some(&text));
+            assert_eq!((Vec::from_iter(stream.labels()), stream.has_raw_line()), (vec!["app", "env"], !parsed));
+            assert!(["user", "only", SOURCE].into_iter().all(|field| stream.hides(field)), "{text}");
+            assert!(!["app", "env", "source_type", "city"].into_iter().any(|field| stream.hides(field)), "{text}");
+            assert_eq!(Stream::of(Some(&open)).showing(["a|b"].into_iter()), None);
+        }
     }
 
     #[test]

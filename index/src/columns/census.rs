@@ -158,22 +158,28 @@ impl<'a> Tally<'a, '_> {
     }
 
     fn add_logsql(&mut self, within: &RowSet) -> Result<(), ColumnError> {
-        self.add_logsql_fields(within)?;
         let mut not_pushed = within.clone();
+        let mut without_gains = within.clone();
         for lists in self.batch.columns.named(STREAM_FIELDS) {
             for entry in 0..lists.entries() {
                 let mut only = RowSet::none(lists.entries());
                 only.insert_if(entry, true);
                 let pushed = rows::with_entries(lists, &only, within)?;
-                self.add_streams(Stream::of(lists.list()?.get(entry).as_str()), &pushed)?;
+                let stream = Stream::of(lists.list()?.get(entry).as_str());
+                self.add_streams(stream, &pushed)?;
                 not_pushed.subtract(&pushed);
+                if stream.has_gained_fields() && !pushed.is_empty() {
+                    self.add_logsql_fields(stream, &pushed)?;
+                    without_gains.subtract(&pushed);
+                }
             }
         }
+        self.add_logsql_fields(Stream::of(None), &without_gains)?;
         self.add_streams(Stream::of(None), &not_pushed)
     }
 
-    /// Adds the fields that do not depend on the list of labels.
-    fn add_logsql_fields(&mut self, within: &RowSet) -> Result<(), ColumnError> {
+    /// Adds the message, and the ordinary fields that the stream shows.
+    fn add_logsql_fields(&mut self, stream: Stream<'_>, within: &RowSet) -> Result<(), ColumnError> {
         let columns = self.batch.columns;
         let mut without_message = within.clone();
         let other_names = message_names().filter(|name| *name != MESSAGE);
@@ -181,11 +187,11 @@ impl<'a> Tally<'a, '_> {
             let as_message = rows::filled(column, &without_message)?;
             self.add_column(MESSAGE, column, &as_message)?;
             without_message.subtract(&as_message);
-            if column.name() != MESSAGE && roles::MESSAGE.contains(&column.name()) {
+            if column.name() != MESSAGE && roles::MESSAGE.contains(&column.name()) && !stream.hides(column.name()) {
                 self.add_logsql_column(column, &within.without(&as_message))?;
             }
         }
-        for column in columns.all().filter(|column| is_plain_in_logsql(column.name())) {
+        for column in columns.all().filter(|column| is_plain_in_logsql(column.name()) && !stream.hides(column.name())) {
             self.add_logsql_column(column, within)?;
         }
         Ok(())

@@ -71,7 +71,8 @@ fn as_row(view: &mut View<'_>, values: bool) {
         if cell.as_str().is_none() && !is_reserved(name) && (values || cell.is_empty()) {
             *cell = as_cell(json_text(view, *cell));
         }
-        !matches!(*name, row::TIME | STREAM | STREAM_ID | MESSAGE) && Some(*name) != renamed && !stream.hides(name)
+        let is_shown = is_reserved(name) || !stream.hides(name);
+        is_shown && !matches!(*name, row::TIME | STREAM | STREAM_ID | MESSAGE) && Some(*name) != renamed
     });
     columns.splice(0..0, first.into_iter().filter_map(|(name, cell)| Some((name, cell?))).collect::<Vec<_>>());
     view.keep(columns);

@@ -56,6 +56,9 @@ fn of_logsql<'a>(pack: &StreamBatch<'a>) -> Option<Totals<'a>> {
     let names = [MESSAGE].into_iter().chain(message_names().filter(|name| *name != MESSAGE));
     let (message, with_message) = sole_source(summary, names)?;
     let lists = label(STREAM_FIELDS, pack)?;
+    if lists.values.iter().any(|list| Stream::of(list.as_str()).has_gained_fields()) {
+        return None;
+    }
     let sources = label(SOURCE, pack)?;
     let hides_source = |stream| Stream::of(lists.value(stream).and_then(|list| list.as_str())).hides(SOURCE);
 

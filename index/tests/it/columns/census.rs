@@ -13,7 +13,8 @@ use crate::world;
 /// Fields with a special meaning, and lists of labels that name them.
 const NAMES: [&str; 11] =
     ["message", "msg", "_msg", "MESSAGE", "text", "source", "host", "hostname", "app", "level", "severity"];
-const LABELS: [&str; 6] = ["", ",", "app,host", "app;source", "source", "level,message"];
+const LABELS: [&str; 8] =
+    ["", ",", "app,host", "app;source", "source", "level,message", "app;only|message|level|", ";only|host|;parsed"];
 
 /// Generates events with random values under those names.
 pub(super) fn events() -> impl Strategy<Value = Records> {

@@ -8,7 +8,7 @@ use crate::logql::ast::{LabelFormat, RangeAggregation, RangeFunction, StageKind}
 use crate::logql::pipeline::{Output, Pipeline, SERIES, Sample, Series, VALUE, stage_reads};
 use crate::logql::translate::{Labels, Lookup, SERVICE_NAME, label_of, split};
 use crate::series::{Fold, Steps};
-use crate::stream::{STREAM_FIELDS, not_pushed};
+use crate::stream::{STREAM_FIELDS, not_pushed, shows};
 use crate::{Field, FieldTest, Filter, Function, GroupKey, Pipe, Query, Stat, StatFunction, Stats};
 
 /// The queries of one range aggregation, and how their rows are read; see [`Gather`].
@@ -96,9 +96,10 @@ impl Leaf {
         let piped = |filter| grouped(filter, Some(step), vec![GroupKey::plain(SERIES)], Some(VALUE));
         let (query, pushed, keys) = match stored {
             None => (piped(filter), None, Vec::new()),
-            Some(Stored { keys, value }) => {
-                let has_value = value.as_deref().map_or(Filter::All, |field| Filter::field(field, FieldTest::Exists));
-                let query = grouped(filter.clone().and(has_value), None, columns(&keys, is_all), value.as_deref());
+            Some(Stored { keys, by, value }) => {
+                let has = |field| Filter::field(field, FieldTest::Exists).and(shows(field));
+                let has_value = value.as_deref().map_or(Filter::All, has);
+                let query = grouped(filter.clone().and(has_value), None, by, value.as_deref());
                 (query, is_all.then(|| piped(filter.and(not_pushed().negated()))), keys)
             }
         };
@@ -114,6 +115,8 @@ impl Leaf {
 /// A leaf that needs nothing but stored fields.
 struct Stored {
     keys: Vec<Lookup>,
+    /// The columns from which the keys are read.
+    by: Vec<GroupKey>,
     /// The field that is unwrapped.
     value: Option<String>,
 }
@@ -139,7 +142,14 @@ impl Stored {
         let keys: Vec<Lookup> = names.iter().map(lookup).collect();
         // Several groups may form one series, so their values must be mergeable.
         let adds_up = matches!(merge, Merge::Sum | Merge::Lines | Merge::Min | Merge::Max);
-        (adds_up || keys.iter().all(|key| key.only_field().is_some())).then_some(Stored { keys, value })
+        let by = if adds_up {
+            let by_stream = matches!(series, Series::All { .. }).then_some(STREAM_FIELDS);
+            columns(keys.iter().flat_map(Lookup::columns).chain(by_stream))
+        } else {
+            // A field that was gained from the line counts as a label here. Hiding it would split each series.
+            columns(keys.iter().map(Lookup::only_field).collect::<Option<Vec<_>>>()?)
+        };
+        Some(Stored { keys, by, value })
     }
 }
 
@@ -153,9 +163,9 @@ fn reads_lines(filter: &Filter) -> bool {
 }
 
 /// Returns the deduplicated columns to group by. The time is excluded: it distinguishes windows, never series.
-fn columns(keys: &[Lookup], by_stream: bool) -> Vec<GroupKey> {
+fn columns<'f>(fields: impl IntoIterator<Item = &'f str>) -> Vec<GroupKey> {
     let mut columns: Vec<&str> = Vec::new();
-    for column in keys.iter().flat_map(Lookup::columns).chain(by_stream.then_some(STREAM_FIELDS)) {
+    for column in fields {
         if !columns.contains(&column) && column != crate::TIME_FIELD {
             columns.push(column);
         }

@@ -145,8 +145,7 @@ impl Lookup {
             SERVICE_NAME => Scope::Stream,
             _ if field.is_alias || field.name == STREAM_FIELDS => Scope::None,
             _ if in_selector => Scope::Stream,
-            SOURCE => Scope::Sent,
-            _ => Scope::All,
+            _ => Scope::Sent,
         }
     }
 
@@ -155,7 +154,7 @@ impl Lookup {
         let condition = |field: &Field| match self.scope(field, in_selector) {
             Scope::All => Filter::All,
             Scope::Stream => stream::may_be_label(&field.name),
-            Scope::Sent => stream::shows_source(),
+            Scope::Sent => stream::shows(&field.name),
             Scope::None => stream::not_pushed(),
         };
         self.fields.iter().map(|field| (field.name.as_str(), condition(field))).collect()
@@ -172,12 +171,10 @@ impl Lookup {
         columns.chain(by_stream.then_some(STREAM_FIELDS))
     }
 
-    /// Returns the field if the label is simply the value of one field.
+    /// Returns the field if the label is simply the value of one field, in the events that [show](stream::shows) it.
     pub(in crate::logql) fn only_field(&self) -> Option<&str> {
-        let mut columns = self.columns();
-        let first = columns.next()?;
-        let is_only = columns.next().is_none() && self.name != DETECTED_LEVEL;
-        is_only.then_some(first)
+        let [field] = &self.fields[..] else { return None };
+        (self.scope(field, false) == Scope::Sent && field.name != SOURCE).then_some(&field.name)
     }
 
     /// Returns the label's value in an event or group whose fields `text` looks up.

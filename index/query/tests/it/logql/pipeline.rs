@@ -89,6 +89,17 @@ fn a_pushed_line_has_its_own_labels_and_no_others() {
 }
 
 #[test]
+fn fields_that_were_gained_from_the_line_change_no_answer() {
+    let sent = Event::pushed(r#"{"level":"ERROR","user":"al"}"#);
+    let mut read = sent.clone();
+    read.0.extend([("_stream_fields", "app;only|lane|message|"), ("user", "al"), ("host", "web-1")]);
+    let stages = ["", "| json", r#"| user="al""#, r#"| user="""#, r#"| lane="slow""#, r#"| json | user="al""#];
+    for query in stages.map(|stages| format!(r#"{{app="shop"}} {stages}"#)) {
+        assert_eq!(read.answer(&query), sent.answer(&query), "{query}");
+    }
+}
+
+#[test]
 fn other_events_keep_their_fields_and_get_no_errors() {
     let event = Event([("message", "n=2 words"), ("n", "1"), ("severity", "warn"), ("took", "slow")].into());
     let line = event.answer(r#"{n="1"} | json | logfmt | __error__="" | level="warn""#).expect("it passes");
