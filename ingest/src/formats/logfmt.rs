@@ -6,11 +6,12 @@
 //! - An unquoted message or error runs up to the next pair: `msg=disk is full`.
 //! - Any other word without `=` is true. A line without any `key=value` is not logfmt.
 //! - The first value of a repeated key wins; later ones become `key_2`, `key_3` ….
+//! - Lines that were joined to a line of pairs become `error.stack_trace`.
 //! - Pairs may also have [another delimiter](delimited) than a space.
 
 use vigil_model::{Value, quoted};
 
-use super::mixed::is_object;
+use super::mixed::{STACK_TRACE, is_object};
 use super::names::Names;
 use super::{LineParser, delimited};
 use crate::draft::{Draft, Mismatch};
@@ -42,6 +43,11 @@ impl LineParser for Logfmt {
         if is_object(line) {
             return Err("an object of JSON".into());
         }
+        if let Some((first, below)) = split_trace(line) {
+            self.parse(first, draft)?;
+            let put = self.names.put(draft, STACK_TRACE, Value::Str(below));
+            return put.map(|_| ()).map_err(|refusal| Mismatch::Form(refusal.to_string()));
+        }
         self.names.clear();
         if let Some(pairs) = delimited::pairs(line) {
             let put = |(key, value): (&str, &str)| self.names.put(draft, key, Value::Str(value)).map(|_| ());
@@ -64,6 +70,13 @@ impl LineParser for Logfmt {
         }
         Ok(())
     }
+}
+
+/// Splits a joined event into its line of pairs and the text below, whose words are no flags.
+fn split_trace(text: &str) -> Option<(&str, &str)> {
+    let (first, below) = text.split_once('\n')?;
+    let quotes = first.matches('"').count() - first.matches("\\\"").count();
+    (quotes.is_multiple_of(2) && is_spaced(first) && !is_spaced(below)).then_some((first, below))
 }
 
 /// Whether a line is unmistakably logfmt: it starts with a pair, has at least two, and at least half of its pieces are
