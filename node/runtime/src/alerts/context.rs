@@ -53,9 +53,6 @@ pub(super) struct AlertContext {
 impl AlertContext {
     /// The founder's defaults count for all members. It declares them only once it has a second one.
     pub(super) fn quotes_lines_by_default(&self) -> bool {
-        let control = self.members.snapshot();
-        let is_founder = control.founder().is_none_or(|founder| founder == self.log.node);
-        let edition = if is_founder { defaults::edition_of(&self.data_dir) } else { control.defaults() };
-        edition >= defaults::QUOTES_LINES
+        defaults::edition_of_cluster(&self.members, defaults::edition_of(&self.data_dir)) >= defaults::QUOTES_LINES
     }
 }

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use vigil_settings::DEFAULTS_FILE;
 
+use super::cluster::members::Members;
 use super::error::RunError;
 use super::os::files::write_private;
 
@@ -27,6 +28,13 @@ pub(crate) fn set_up(dir: &Path) -> Result<(), RunError> {
 /// Whether a data directory was created in store format 8 or earlier.
 pub(crate) fn is_from_earlier_release(dir: &Path) -> bool {
     !dir.join(DEFAULTS_FILE).is_file()
+}
+
+/// Returns the edition that a member follows, which is the founder's. `own` is that of its data directory.
+pub(crate) fn edition_of_cluster(members: &Members, own: u32) -> u32 {
+    let control = members.snapshot();
+    let is_founder = control.founder().is_none_or(|founder| founder == members.me());
+    if is_founder { own } else { control.defaults() }
 }
 
 /// Returns 0 for a data directory of release 0.2 or earlier.

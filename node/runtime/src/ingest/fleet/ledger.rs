@@ -11,6 +11,7 @@ use vigil_fleet::{Fact, Fleet, Member, Report, Reports, Rollout, Version};
 use vigil_model::{Hash, NodeId};
 
 use crate::base::clock;
+use crate::base::cluster::members::Members;
 use crate::base::writing::admin::Admin;
 use crate::node::documents::control_log::ControlLog;
 
@@ -46,11 +47,8 @@ impl Ledger {
         Ledger { log, admin, cache: Mutex::default() }
     }
 
-    /// Returns the edition of the defaults that the founder has, unless this node is the founder.
-    pub(crate) fn defaults_of_founder(&self) -> Option<u32> {
-        let control = self.log.members.snapshot();
-        let is_other = control.founder().is_some_and(|founder| founder != self.me());
-        is_other.then(|| control.defaults())
+    pub(crate) fn members(&self) -> &Members {
+        &self.log.members
     }
 
     pub(crate) fn me(&self) -> NodeId {

@@ -45,6 +45,7 @@ pub(crate) use self::state::InputState;
 use self::switch::Selection;
 use crate::alerts::state::AlertState;
 use crate::base::clock;
+use crate::base::defaults;
 use crate::base::endpoint::Surroundings;
 use crate::base::os::files::FileVersion;
 use crate::base::os::reload_outcome::ReloadOutcome;
@@ -196,7 +197,7 @@ impl Inputs {
             own_at_start: Arc::clone(&own),
             own,
             selection: Selection::default(),
-            own_defaults: crate::base::defaults::edition_of(&settings.data_dir),
+            own_defaults: defaults::edition_of(&settings.data_dir),
             progress: Progress::new(fleet.ledger.me()),
             detects_pushed_lines: false,
             fleet_files: Vec::new(),
@@ -278,8 +279,7 @@ impl Inputs {
 
     /// A line must mean the same at every member, so one that joins follows the founder.
     fn should_detect_pushed_lines(&self) -> bool {
-        let edition = self.fleet.ledger.defaults_of_founder().unwrap_or(self.own_defaults);
-        edition >= crate::base::defaults::DETECTS_PUSHED_LINES
+        defaults::edition_of_cluster(self.fleet.ledger.members(), self.own_defaults) >= defaults::DETECTS_PUSHED_LINES
     }
 
     fn refresh_certificates(&mut self) {
