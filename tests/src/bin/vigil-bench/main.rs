@@ -14,6 +14,7 @@ mod forwarding;
 mod host;
 mod ingest;
 mod latency;
+mod lines;
 mod load;
 mod machine;
 mod metrics;
@@ -53,6 +54,7 @@ const BENCHES: &[Bench] = &[
     Bench { name: "correlate", about: "correlations and risk scores alone, on one thread", run: program::correlate },
     Bench { name: "ingest-short", about: "1 M NDJSON events of 270 bytes over HTTP, to indexed", run: ingest::short },
     Bench { name: "ingest-wide", about: "wide security events of 2.4 KB over HTTP, to indexed", run: ingest::wide },
+    Bench { name: "lines", about: "reading the lines that agents send, next to storing them unread", run: lines::all },
     Bench {
         name: "search",
         about: "ingest, disk and queries of 1 M log lines, next to VictoriaLogs",
