@@ -9,7 +9,7 @@ use crate::event::{EventWriter, Explain};
 use crate::formats::adaptive::Adaptive;
 use crate::formats::table::whole_rows;
 use crate::formats::{self, Framing, Sink};
-use crate::pushed::Sender;
+use crate::pushed::{Input, Sender};
 use crate::recode::{Recoder, Utf16};
 use crate::split::without_leading_nuls;
 use crate::{Batch, DecoderConfig, Format, Multiline, Pipeline, Refusal};
@@ -53,16 +53,10 @@ impl Decoder {
         let configured = (decoder_config.format, decoder_config.octets);
         let encoding = take_stream_encoding(&mut decoder_config);
         let recoder = if decoder_config.format == Format::Evtx { Recoder::Same } else { Recoder::new(encoding) };
-        Decoder {
-            body,
-            writer: EventWriter::new(decoder_config),
-            configured,
-            decision: None,
-            begun: false,
-            recoder,
-            encoding,
-            keeps_detecting: false,
-        }
+        let mut writer = EventWriter::new(decoder_config);
+        writer.read_enclosed_lines(Sender::Runtime);
+        writer.read_enclosed_lines(Sender::Syslog);
+        Decoder { body, writer, configured, decision: None, begun: false, recoder, encoding, keeps_detecting: false }
     }
 
     /// Creates a decoder for the JSON lines of VictoriaLogs' clients. If the source detects the format of pushed lines,
@@ -72,7 +66,9 @@ impl Decoder {
         // Unparsable lines are stored as text, because after an error agents drop or resend the whole request.
         let mut decoder = Decoder::new(DecoderConfig { format, lenient: true, ..source.clone() });
         if source.format == Format::Detect && source.detects_pushed_lines {
-            decoder.writer.read_pushed_lines(&DecoderConfig { multiline: None, ..source.clone() }, Sender::OfStream);
+            decoder
+                .writer
+                .read_pushed_lines(Some(&DecoderConfig { multiline: None, ..source.clone() }), Sender::OfStream);
         }
         decoder
     }
@@ -113,6 +109,7 @@ impl Decoder {
         let same = self.configured == (decoder_config.format, decoder_config.octets) && self.encoding == encoding;
         if same {
             self.writer.follow(decoder_config);
+            self.writer.read_enclosed_lines(Sender::Runtime);
         }
         same
     }
@@ -147,6 +144,7 @@ impl Decoder {
         if let Body::Framed(framing) = &mut self.body {
             framing.idle(&mut Sink { writer: &mut self.writer, batch: out, now });
         }
+        self.writer.finish_request(Input::Ended, now, out);
     }
 
     /// Whether a line marked as partial is waiting for its end.
@@ -158,7 +156,7 @@ impl Decoder {
     /// because the format is not detected yet. An unterminated line does not count.
     pub fn held(&self) -> Option<Vec<u64>> {
         let Body::Framed(framing) = &self.body else { return None };
-        let mut lines = Vec::new();
+        let mut lines = Vec::from_iter(self.writer.held());
         framing.held(&mut lines);
         lines.sort_unstable();
         Some(lines)
@@ -169,7 +167,7 @@ impl Decoder {
         self.writer.count_bytes(bytes.len());
         let bytes = &*self.recoder.feed(bytes);
         self.take_text(bytes, now, out);
-        self.writer.finish_request(now, out);
+        self.writer.finish_request(Input::GoesOn, now, out);
     }
 
     fn take_text(&mut self, bytes: &[u8], now: Timestamp, out: &mut Batch) {
@@ -231,7 +229,7 @@ impl Decoder {
         if let Body::Framed(framing) = &mut self.body {
             framing.finish(&mut Sink { writer: &mut self.writer, batch: out, now });
         }
-        self.writer.finish_request(now, out);
+        self.writer.finish_request(Input::Ended, now, out);
     }
 
     fn detected_framing(&self) -> Box<dyn Framing> {
@@ -248,6 +246,7 @@ impl Decoder {
             self.writer.lay_out(decision.layout);
         } else {
             self.writer.decide(decision.format, decision.layout);
+            self.writer.read_enclosed_lines(Sender::Runtime);
             self.decision = Some(decision);
         }
         if let Some(what) = refused {

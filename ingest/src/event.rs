@@ -92,6 +92,8 @@ pub(crate) struct EventWriter {
     harmless: Vec<Harmless>,
     /// The number of the current line or element.
     pub(crate) number: u64,
+    /// See [`Part::further_lines`].
+    pub(crate) further_lines: Vec<u64>,
     pub(crate) guesses: Guesses,
     /// Set when a line does not have the detected format.
     pub(crate) mismatched: bool,
@@ -159,6 +161,7 @@ impl EventWriter {
             explain: None,
             harmless: Vec::new(),
             number: 0,
+            further_lines: Vec::new(),
             guesses: Guesses::default(),
             mismatched: false,
             previous: None,
@@ -204,9 +207,10 @@ impl EventWriter {
         let parser = self.parser.take();
         let others = self.others.take();
         let envelopes = std::mem::take(&mut self.envelopes);
+        let pushed = self.pushed.take().map(|pushed| Box::new(pushed.follow(&decoder_config)));
         let mut next = EventWriter::new(DecoderConfig { format, layout, ..decoder_config });
         next.zone.inherit_dates(&mut self.zone);
-        *self = EventWriter { others, envelopes, ..next };
+        *self = EventWriter { others, envelopes, pushed, ..next };
         if format != Format::Custom {
             self.parser = parser;
         }

@@ -9,12 +9,14 @@
 //!
 //! Stages see an oversized event whole. It is truncated after the last stage, so secrets are found first.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use vigil_model::tree::{Content, Fault, Node};
 use vigil_model::{RecordBuilder, Timestamp, Value};
+use vigil_query::stream::{STREAM_FIELDS, Stream};
 
 use crate::ThreatList;
 use crate::event::MESSAGE;
@@ -135,7 +137,7 @@ impl Pipeline {
             }
             if let Some(scrubber) = step.stage.scrubber() {
                 scrubber.next_event(event.fields, harmless);
-            } else if step.stage.apply(event) == StageOutcome::Drop {
+            } else if step.apply(event) == StageOutcome::Drop {
                 step.dropped.fetch_add(1, Ordering::Relaxed);
                 return StageOutcome::Drop;
             }
@@ -174,7 +176,7 @@ impl Pipeline {
         after: &mut dyn FnMut(&'static str, &Event<'_>, StageOutcome),
     ) -> StageOutcome {
         for step in &self.steps {
-            let outcome = step.stage.apply(event);
+            let outcome = step.apply(event);
             after(step.name, event, outcome);
             if outcome == StageOutcome::Drop {
                 return outcome;
@@ -272,6 +274,22 @@ fn scrubbing_after_normalise(mut steps: Vec<Step>) -> Vec<Step> {
 }
 
 impl Step {
+    /// Applies the stage. The client of a stream sees what a configured stage adds, unlike the fields of its line and
+    /// what `normalise` derives from them.
+    fn apply(&self, event: &mut Event<'_>) -> StageOutcome {
+        if self.name == "normalise" || !Stream::of(event.text(STREAM_FIELDS)).has_gained_fields() {
+            return self.stage.apply(event);
+        }
+        let before = BTreeSet::from_iter(event.fields.names().map(<[u8]>::to_vec));
+        let outcome = self.stage.apply(event);
+        let added = event.fields.iter().map(|(name, _)| name).filter(|name| !before.contains(name.as_bytes()));
+        if let Some(listed) = Stream::of(event.text(STREAM_FIELDS)).showing(added) {
+            event.fields.remove(STREAM_FIELDS);
+            event.fields.push(STREAM_FIELDS, Value::Str(&listed));
+        }
+        outcome
+    }
+
     fn new(name: &'static str, stage: Arc<dyn Stage>) -> Step {
         Step { name, stage, item: None, dropped: AtomicU64::new(0), bypassed: AtomicU64::new(0) }
     }

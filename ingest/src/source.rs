@@ -207,9 +207,18 @@ impl Source {
 
     /// Whether it stores lines as they are only because its installation is older than their detection.
     pub fn has_unparsed_lines(&self) -> bool {
-        use InputKind::{Datadog, Elastic, Forward, Hec, Otlp};
-        let is_of_agents = matches!(self.spec.input_kind, Datadog | Elastic | Forward | Hec | Otlp);
+        use InputKind::{Datadog, Elastic, Forward, Hec, Loki, Otlp, Victoria};
+        let is_of_agents = matches!(self.spec.input_kind, Datadog | Elastic | Forward | Hec | Loki | Otlp | Victoria);
         is_of_agents && self.decoder_config.format == Format::Detect && !self.decoder_config.detects_pushed_lines
+    }
+
+    /// Whether the lines of programs may reach it inside those of a container runtime or of syslog.
+    fn has_enclosed_lines(&self) -> bool {
+        matches!(
+            (self.spec.input_kind, self.decoder_config.format),
+            (InputKind::File, Format::Detect | Format::Cri | Format::Docker)
+                | (InputKind::Syslog | InputKind::Relp, Format::Syslog)
+        )
     }
 
     /// Writes a stage's summary as an event of this source.
@@ -368,12 +377,13 @@ impl Sources {
         })
     }
 
-    /// Lets the sources of agents detect the format of lines, which is the default of a new installation. Loki's and
-    /// VictoriaLogs' clients expect only the fields that they have sent.
+    /// Lets the sources of agents, pods and syslog detect the format of lines, as a new installation does by default.
     #[must_use]
     pub fn detecting_pushed_lines(self) -> Sources {
         self.map(|source| {
-            let detects_pushed_lines = source.decoder_config.detects_pushed_lines || source.has_unparsed_lines();
+            let detects_pushed_lines = source.decoder_config.detects_pushed_lines
+                || source.has_unparsed_lines()
+                || source.has_enclosed_lines();
             let decoder_config = DecoderConfig { detects_pushed_lines, ..source.decoder_config.clone() };
             Source { spec: source.spec.clone(), decoder_config }
         })

@@ -11,7 +11,7 @@ use vigil_model::Timestamp;
 
 use crate::draft::Draft;
 use crate::event::EventWriter;
-use crate::pushed::Sender;
+use crate::pushed::{Input, Sender};
 use crate::{Batch, DecoderConfig, Refusal};
 
 /// The outcome of writing an event.
@@ -30,13 +30,15 @@ pub enum WriteOutcome {
 /// Writes events according to one decoder config.
 pub struct Writer {
     inner: EventWriter,
-    reads_lines: Option<bool>,
+    has_begun: bool,
 }
 
 impl Writer {
     /// Creates a writer for one request body or connection.
     pub fn new(decoder_config: DecoderConfig) -> Writer {
-        Writer { inner: EventWriter::new(decoder_config), reads_lines: None }
+        let mut inner = EventWriter::new(decoder_config);
+        inner.read_enclosed_lines(Sender::Syslog);
+        Writer { inner, has_begun: false }
     }
 
     /// Adds received bytes, after decompression, to the source's counter.
@@ -64,20 +66,24 @@ impl Writer {
         });
     }
 
-    /// Announces the item `number` (1-based) of an agent, whose message is a line of a log. Returns whether the source
-    /// [reads such lines](crate::pushed), in which case the request must end with [`Writer::finish`].
-    pub(crate) fn begin_pushed(&mut self, number: u64, sender: Sender) -> bool {
+    /// Announces the item `number` (1-based) of an agent, whose message is a line of a log. The source may
+    /// [read such lines](crate::pushed), so the request must end with [`Writer::finish`].
+    pub(crate) fn begin_pushed(&mut self, number: u64, sender: Sender) {
         self.inner.number = number;
-        *self.reads_lines.get_or_insert_with(|| {
-            let source = self.inner.decoder_config().clone();
-            self.inner.read_pushed_lines(&source, sender)
-        })
+        if !std::mem::replace(&mut self.has_begun, true) {
+            self.inner.read_pushed_lines(None, sender);
+        }
+    }
+
+    /// Whether the message of an event may differ from the line that was pushed.
+    pub(crate) fn replaces_pushed_lines(&self) -> bool {
+        self.inner.replaces_pushed_lines()
     }
 
     /// Ends a request. Writes the items that were [waiting](WriteOutcome::Waiting), and returns their outcomes in order.
     /// The batch lists the rejects among them already.
     pub fn finish(&mut self, now: Timestamp, out: &mut Batch) -> Vec<Result<WriteOutcome, Refusal>> {
-        self.inner.finish_request(now, out)
+        self.inner.finish_request(Input::Ended, now, out)
     }
 
     /// Looks for the time, message and level of objects under unusual names, too.

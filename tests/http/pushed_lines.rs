@@ -48,6 +48,22 @@ fn every_member_of_a_new_cluster_reads_the_lines_of_agents() {
 }
 
 #[test]
+fn loki_gets_its_lines_back_although_they_were_read() {
+    let cluster = Cluster::start(1);
+    let client = cluster.sites[0].client();
+    let values = LINES.map(|line| ["1769860800000000000", line]);
+    let push = json!({"streams": [{"stream": {"app": "shop"}, "values": values}]}).to_string();
+    let answer = client.post("/loki/api/v1/push", &[("content-type", "application/json")], push.as_bytes());
+    assert_eq!(answer.expect("the node answers").status, 204);
+    assert_eq!(["*", "item:7"].map(|filter| client.count(filter)), [4, 1]);
+
+    let query = [("query", r#"{app="shop"} |= "stock""#), ("start", "1769860000"), ("end", "1769861000")];
+    let answer = client.get("/loki/api/v1/query_range", &query).expect("the node answers").json();
+    let stream = json!({"app": "shop", "service_name": "shop", "detected_level": "error"});
+    assert_eq!(answer["data"]["result"], json!([{"stream": stream, "values": [values[2]]}]));
+}
+
+#[test]
 fn an_upgraded_cluster_keeps_its_lines_until_it_opts_in() {
     if !releases_are_available() {
         return;

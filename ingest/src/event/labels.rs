@@ -89,12 +89,22 @@ impl EventWriter {
         let stream = stream_of(&self.fields);
         if stream.is_pushed() && stream.has_label(SOURCE) {
             add_stream_labels(&mut self.fields, [moved.as_str()].into_iter());
+        } else if stream.has_gained_fields() {
+            show_in_stream(&mut self.fields, [moved.as_str()].into_iter());
         }
     }
 }
 
 fn stream_of(fields: &Fields) -> Stream<'_> {
     Stream::of(fields.value(STREAM_FIELDS).and_then(|value| value.as_str()))
+}
+
+/// Lets the client of a stream see these fields, and none that is not listed.
+pub(super) fn show_in_stream<'n>(fields: &mut Fields, names: impl Iterator<Item = &'n str>) {
+    if let Some(listed) = stream_of(fields).showing(names) {
+        fields.forget(STREAM_FIELDS);
+        fields.builder.push(STREAM_FIELDS, Value::Str(&listed));
+    }
 }
 
 fn add_stream_labels<'n>(fields: &mut Fields, names: impl Iterator<Item = &'n str>) {

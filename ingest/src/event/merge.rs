@@ -6,14 +6,15 @@ use std::time::Duration;
 
 use vigil_model::common::CommonField;
 use vigil_model::limits::RECORD_BYTES_MAX;
-use vigil_model::{Timestamp, Value};
+use vigil_model::{Timestamp, Value, roles};
 use vigil_query::stream::STREAM_FIELDS;
 
+use super::labels::show_in_stream;
 use super::{EventWriter, MESSAGE, SOURCE};
 use crate::draft::{Draft, extracted_name};
 use crate::fields::Assumed;
 use crate::formats::mixed::STACK_TRACE;
-use crate::pushed::{Item, Line, Message, Part, Pushed, Reading, Sender, states_level};
+use crate::pushed::{Input, Item, Line, Message, Part, Pushed, Reading, Sender, states_level};
 use crate::writer::WriteOutcome;
 use crate::{Batch, DecoderConfig, Format, Refusal};
 
@@ -35,10 +36,36 @@ impl EventWriter {
         self.collected.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
-    /// From now on, the messages of events are read as lines, if the source asks for that. Returns whether it does.
-    pub(crate) fn read_pushed_lines(&mut self, source: &DecoderConfig, sender: Sender) -> bool {
-        self.pushed = Pushed::of(source, sender).map(Box::new);
+    /// From now on, the messages of events are read as lines, if the source asks for that.
+    pub(crate) fn read_pushed_lines(&mut self, source: Option<&DecoderConfig>, sender: Sender) {
+        self.pushed = Pushed::of(source.unwrap_or(&self.decoder_config), sender).map(Box::new);
+    }
+
+    /// Likewise, if the format is an envelope of this sender around the lines of programs.
+    pub(crate) fn read_enclosed_lines(&mut self, sender: Sender) {
+        let config = &self.decoder_config;
+        let is_envelope = matches!(
+            (sender, config.format),
+            (Sender::Runtime, Format::Cri | Format::Docker) | (Sender::Syslog, Format::Syslog)
+        );
+        // What is detected depends on how the bytes arrive, and a retry must yield the same events.
+        if is_envelope && config.detects_pushed_lines && !config.keyed && self.pushed.is_none() {
+            self.read_pushed_lines(None, sender);
+        }
+    }
+
+    pub(crate) fn reads_pushed_lines(&self) -> bool {
         self.pushed.is_some()
+    }
+
+    /// Whether the message of an event may differ from the line that was pushed.
+    pub(crate) fn replaces_pushed_lines(&self) -> bool {
+        self.pushed.as_ref().is_some_and(|pushed| pushed.message == Message::Parsed)
+    }
+
+    /// Returns the numbers of the lines that are waiting.
+    pub(crate) fn held(&self) -> impl Iterator<Item = u64> {
+        self.pushed.iter().flat_map(|pushed| pushed.held())
     }
 
     /// Takes the current event out of the writer.
@@ -48,6 +75,7 @@ impl EventWriter {
         self.fields.builder.settle();
         Part {
             number: self.number,
+            further_lines: std::mem::take(&mut self.further_lines),
             fields: std::mem::take(&mut self.fields.builder),
             duplicates: self.fields.duplicates.as_mut().map(std::mem::take).unwrap_or_default(),
             left_out: self.fields.left_out,
@@ -81,26 +109,36 @@ impl EventWriter {
         let sender = self.take_part(time, self.fields.assumed);
         let is_storable = sender.has_storable_names();
         if is_full || !is_storable {
-            self.write_waiting(now, out);
+            self.write_waiting(Input::Ended, now, out);
         }
         if !is_storable {
             // Its protocol must learn of a refusal at once, to store it as text instead.
             return self.write_item(Item { sender, line, reading: Reading::Verbatim }, message, now, out);
         }
-        self.pushed.as_mut().expect("it was there above").add(sender, line);
-        Ok(WriteOutcome::Waiting)
+        let pushed = self.pushed.as_mut().expect("it was there above");
+        pushed.add(sender, line);
+        if pushed.sender != Sender::Syslog {
+            return Ok(WriteOutcome::Waiting);
+        }
+        let item = pushed.read(Input::Ended, now).pop().expect("the item has just been added");
+        self.write_item(item, message, now, out)
     }
 
     /// Writes the waiting events, and returns the outcomes of all that have waited since the last call.
-    pub(crate) fn finish_request(&mut self, now: Timestamp, out: &mut Batch) -> Vec<Result<WriteOutcome, Refusal>> {
-        self.write_waiting(now, out);
+    pub(crate) fn finish_request(
+        &mut self,
+        input: Input,
+        now: Timestamp,
+        out: &mut Batch,
+    ) -> Vec<Result<WriteOutcome, Refusal>> {
+        self.write_waiting(input, now, out);
         std::mem::take(&mut self.outcomes)
     }
 
-    fn write_waiting(&mut self, now: Timestamp, out: &mut Batch) {
+    fn write_waiting(&mut self, input: Input, now: Timestamp, out: &mut Batch) {
         let Some(pushed) = self.pushed.as_mut().filter(|pushed| !pushed.is_empty()) else { return };
         let message = pushed.message;
-        for item in pushed.read(now) {
+        for item in pushed.read(input, now) {
             let number = item.sender.number;
             let outcome = self.write_item(item, message, now, out);
             if let Err(refusal) = &outcome {
@@ -128,7 +166,11 @@ impl EventWriter {
             (Reading::Directive, _) if message == Message::Parsed => return Ok(WriteOutcome::Dropped),
             (Reading::Continues(_) | Reading::Directive | Reading::Verbatim, line) => (line, None),
         };
+        let field_of_line = line.as_ref().map(|line| line.field);
         self.fill(&sender, line, read.as_ref(), now).map_err(|refusal| self.refused(refusal, b"", now))?;
+        if message == Message::Line && read.is_some() {
+            show_in_stream(&mut self.fields, sender.fields.iter().map(|(name, _)| name).chain(field_of_line));
+        }
         let time_of_line = read.and_then(|read| read.time);
         let time = if sender.assumed.time { time_of_line.or(sender.time) } else { sender.time.or(time_of_line) };
         self.finish_pushed(time, now, out)
@@ -222,6 +264,10 @@ fn beside_line(mut read: Part, line: &Line, sender: &Part) -> Option<Part> {
     // The line has this text already, and the lines below it are events of their own.
     read.fields.remove(MESSAGE);
     read.fields.remove(STACK_TRACE);
+    if line.field != MESSAGE {
+        // None of them may take the place of the line.
+        read.fields.retain(|name| !roles::MESSAGE.contains(&name));
+    }
     let bytes: usize = read.fields.raw_fields().map(|field| field.bytes.len()).sum();
     (bytes + line.text.len() + sender.fields.bytes_bound() <= RECORD_BYTES_MAX / 2).then_some(read)
 }

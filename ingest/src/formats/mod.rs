@@ -6,7 +6,7 @@
 mod access;
 pub(crate) mod adaptive;
 mod cef;
-mod containers;
+pub(crate) mod containers;
 mod custom;
 mod cut;
 pub(crate) mod defined;

@@ -17,14 +17,14 @@ use vigil_model::limits::RECORD_BYTES_MAX;
 use vigil_model::{RecordBuilder, Timestamp, Value, roles};
 use vigil_query::logql::DETECTED_LEVEL;
 
-use self::stream::Stream;
+use self::stream::{Joining, Stream, unfinished_event};
 use crate::fields::Assumed;
 use crate::formats::adaptive::may_have_structure;
 use crate::formats::mixed::is_object;
 use crate::formats::{self, logfmt};
 use crate::limits::{PUSHED_BYTES_MAX, PUSHED_BYTES_USUAL, PUSHED_STREAM_BYTES_KEPT_MAX, PUSHED_STREAMS_KEPT_MAX};
 use crate::traces::is_trace;
-use crate::{DecoderConfig, Format, TIME_NAMES};
+use crate::{DecoderConfig, Format, Layout, TIME_NAMES};
 
 /// The fields, besides times, in which agents describe a single line. An event of several lines has those of its first.
 ///
@@ -48,6 +48,8 @@ const OF_ONE_LINE: [&str; 11] = [
 pub(crate) struct Part {
     /// The number of the item in its request, or of the first line in its stream.
     pub(crate) number: u64,
+    /// The numbers of the other lines of a container's log that it was made from.
+    pub(crate) further_lines: Vec<u64>,
     pub(crate) fields: RecordBuilder,
     /// See [`Fields::duplicates`](crate::fields::Fields::duplicates).
     pub(crate) duplicates: Vec<(String, String)>,
@@ -125,6 +127,17 @@ pub(crate) enum Sender {
     Shipper,
     /// A shipper that names the labels of a stream, and expects its lines back.
     OfStream,
+    /// A container runtime. Its file has no requests, so the last event may go on in later bytes.
+    Runtime,
+    /// A syslog client. Each message is an event, whose priority gives way to the level in its line.
+    Syslog,
+}
+
+/// Whether lines that are yet to come may continue those that are waiting.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Input {
+    Ended,
+    GoesOn,
 }
 
 /// Which lines of a source are read.
@@ -133,12 +146,17 @@ enum Selection {
     /// The format is detected. Most messages are prose, which needs no reading.
     Structured,
     Objects,
+    /// Those that begin with a time, as in a log file.
+    Stamped,
     All,
 }
 
 /// The items that wait for their lines to be read.
 pub(crate) struct Pushed {
     config: DecoderConfig,
+    pub(crate) sender: Sender,
+    /// Set if it does not depend on the fields of a stream.
+    joining: Option<Joining>,
     pub(crate) message: Message,
     prefers_time_of_line: bool,
     selection: Selection,
@@ -153,6 +171,8 @@ impl Pushed {
     /// Returns `None` if the source stores lines as they are.
     pub(crate) fn of(config: &DecoderConfig, sender: Sender) -> Option<Pushed> {
         let selection = match config.format {
+            _ if sender == Sender::Runtime => Selection::All,
+            _ if sender == Sender::Syslog => Selection::Stamped,
             Format::Detect if config.multiline.is_some() => Selection::All,
             Format::Detect if config.detects_pushed_lines => Selection::Structured,
             Format::Json | Format::Ndjson | Format::JsonArray | Format::JsonObjects => Selection::Objects,
@@ -163,11 +183,22 @@ impl Pushed {
         let names_labels = config.request_options.as_ref().is_some_and(|options| !options.stream.is_empty());
         let expects_lines = (sender == Sender::OfStream || names_labels) && selection != Selection::All;
         let message = if expects_lines { Message::Line } else { Message::Parsed };
+        let joining = match sender {
+            Sender::Runtime if config.multiline.is_none() => Some(Joining::InContainer),
+            Sender::Runtime | Sender::Syslog => Some(Joining::Never),
+            Sender::Client | Sender::Shipper | Sender::OfStream => None,
+        };
+        let config = match joining {
+            // Format and joining describe the envelope.
+            Some(_) => DecoderConfig { format: Format::Detect, multiline: None, original: false, ..config.clone() },
+            None => config.clone(),
+        };
         let has_header = !matches!(config.format, Format::Detect | Format::Mixed | Format::Logfmt);
         let prefers_time_of_line = sender != Sender::Client && selection == Selection::All && has_header;
-        let config = config.clone();
         Some(Pushed {
             config,
+            sender,
+            joining,
             message,
             prefers_time_of_line,
             selection,
@@ -176,6 +207,20 @@ impl Pushed {
             streams: BTreeMap::new(),
             key: Vec::new(),
         })
+    }
+
+    /// Lets the waiting items be read with other settings.
+    pub(crate) fn follow(self, source: &DecoderConfig) -> Pushed {
+        let Some(mut next) = Pushed::of(source, self.sender).filter(|_| source.detects_pushed_lines) else {
+            return self;
+        };
+        self.items.into_iter().for_each(|item| next.add(item.sender, item.line));
+        next
+    }
+
+    /// Returns the numbers of the lines that are waiting.
+    pub(crate) fn held(&self) -> impl Iterator<Item = u64> {
+        self.items.iter().flat_map(|item| item.sender.further_lines.iter().copied().chain([item.sender.number]))
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -187,6 +232,7 @@ impl Pushed {
         match self.selection {
             Selection::All => true,
             Selection::Objects => is_object(line.trim()),
+            Selection::Stamped => is_stamped(line),
             // Prose may continue an event that is waiting.
             Selection::Structured if self.is_empty() && is_prose(line) => false,
             // Whoever knows the level has the event already. Its message may well begin with a time of day.
@@ -206,6 +252,7 @@ impl Pushed {
     /// Adds an item. One without a line to read only waits for its turn.
     pub(crate) fn add(&mut self, mut sender: Part, line: Option<Line>) {
         sender.assumed.time |= self.prefers_time_of_line;
+        sender.assumed.level |= self.sender == Sender::Syslog;
         self.bytes += size_of::<Item>() + sender.fields.bytes_bound() + line.as_ref().map_or(0, |line| line.text.len());
         if line.is_some() {
             let place = self.items.len();
@@ -218,7 +265,12 @@ impl Pushed {
         self.key.clear();
         self.key.extend([sender.time.is_some(), sender.assumed.time, sender.assumed.level].map(u8::from));
         for field in sender.fields.raw_fields() {
-            if !OF_ONE_LINE.iter().chain(&TIME_NAMES).any(|name| name.as_bytes() == field.name()) {
+            let is_shared = match self.sender {
+                // A program logs alike on every host.
+                Sender::Syslog => field.name() == b"process.name",
+                _ => !OF_ONE_LINE.iter().chain(&TIME_NAMES).any(|name| name.as_bytes() == field.name()),
+            };
+            if is_shared {
                 self.key.extend(field.name_len.to_le_bytes());
                 self.key.extend_from_slice(field.bytes);
             }
@@ -230,16 +282,28 @@ impl Pushed {
         self.streams.get_mut(&self.key).expect("the stream has just been added")
     }
 
-    /// Reads the lines of all waiting items, and returns the items in their order.
-    pub(crate) fn read(&mut self, now: Timestamp) -> Vec<Item> {
+    /// Reads the lines of the waiting items, and returns the items in their order. Those of an event that may go on
+    /// keep waiting.
+    pub(crate) fn read(&mut self, input: Input, now: Timestamp) -> Vec<Item> {
         let mut items = std::mem::take(&mut self.items);
         self.bytes = 0;
+        let may_go_on = input == Input::GoesOn && self.joining == Some(Joining::InContainer);
+        let mut unfinished = Vec::new();
         // A connection may send each line in a message of its own, and detection costs far more than parsing.
         let keeps_streams = self.streams.len() <= PUSHED_STREAMS_KEPT_MAX;
         self.streams.retain(|key, stream| {
-            stream.read(&mut items, &self.config, now);
+            let places = stream.take_places();
+            let unfinished_of = |items: &[Item]| if may_go_on { unfinished_event(&places, items) } else { &[] };
+            // A single line that will wait anyway is too little to detect a format from.
+            if unfinished_of(&items) != places {
+                stream.read(&places, &mut items, self.joining, &self.config, now);
+            }
+            unfinished.extend_from_slice(unfinished_of(&items));
             keeps_streams && key.len() <= PUSHED_STREAM_BYTES_KEPT_MAX
         });
+        unfinished.sort_unstable();
+        let unfinished = Vec::from_iter(unfinished.into_iter().rev().map(|place| items.remove(place)));
+        unfinished.into_iter().rev().for_each(|item| self.add(item.sender, item.line));
         items
     }
 }
@@ -250,6 +314,15 @@ fn is_prose(line: &str) -> bool {
     let may_begin_with_level = matches!(line.as_bytes(), [b'A'..=b'Z', b'A'..=b'Z', ..]);
     let may_be_header = may_have_structure(line.as_bytes()) || may_begin_with_level || line.contains('\t');
     !(may_be_header || line.starts_with(' ') || is_trace(line))
+}
+
+/// Whether a line begins with a time, or with klog's level and date.
+fn is_stamped(line: &str) -> bool {
+    match line.as_bytes() {
+        [b'I' | b'W' | b'E' | b'F', b'0' | b'1', b'0'..=b'9', b'0'..=b'3', b'0'..=b'9', b' ', ..] => true,
+        [b'0'..=b'9' | b'[', ..] => Layout::stamps(line),
+        _ => false,
+    }
 }
 
 /// Whether a sender has said what the level of an event is.

@@ -8,12 +8,14 @@ use crate::detect::Decision;
 use crate::event::{EventWriter, MESSAGE};
 use crate::formats::Sink;
 use crate::formats::adaptive::{Adaptive, CONVINCING_LINES, Reader};
+use crate::formats::containers::CONTINUED_WITHIN;
+use crate::formats::mixed::is_object;
 use crate::limits::{DETECT_BYTES_MAX, DETECT_LINES_MAX};
 use crate::text::plain;
 use crate::traces::{Traces, is_trace};
 use crate::{Batch, DecoderConfig, Format, Layout, Multiline, Rule};
 
-/// A program writes the lines of one event at once.
+/// A program writes the lines of one event at once, but an agent may take a while to read them.
 const JOINED_WITHIN_MS: u64 = 5_000;
 /// Room for the fields that a source and its stages add, and for the suffixes that make a name unique.
 const FIELDS_RESERVED: usize = 32;
@@ -41,20 +43,22 @@ struct Stamped<'l> {
 
 impl Stamped<'_> {
     /// Whether the sender has joined this event itself, or has seen the next line much later.
-    fn is_apart_from(&self, next: &Stamped<'_>) -> bool {
+    fn is_apart_from(&self, next: &Stamped<'_>, joining: Joining) -> bool {
         let gap = self.time.zip(next.time).map_or(0, |(own, next)| own.millis().abs_diff(next.millis()));
-        self.text.contains('\n') || gap > JOINED_WITHIN_MS
+        joining != Joining::InContainer && self.text.contains('\n') || gap > JOINED_WITHIN_MS
     }
 }
 
 /// Which lines of a stream may continue the line above them.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Joining {
+pub(super) enum Joining {
     /// None, because the sender has made events of them.
     Never,
     /// The sender names no file, so the lines may be those of many. In a generic log, only a stack trace is joined.
     Traces,
     AsInFile,
+    /// As in a file, although stack traces have been joined already.
+    InContainer,
 }
 
 impl Joining {
@@ -77,10 +81,19 @@ impl Stream {
         self.places.push(place);
     }
 
-    /// Sets the reading of its items.
-    pub(super) fn read(&mut self, items: &mut [Item], config: &DecoderConfig, now: Timestamp) {
-        let places = std::mem::take(&mut self.places);
-        let Some(first) = places.first().map(|place| &items[*place].sender) else { return };
+    pub(super) fn take_places(&mut self) -> Vec<usize> {
+        std::mem::take(&mut self.places)
+    }
+
+    /// Sets the reading of the items at these places.
+    pub(super) fn read(
+        &mut self,
+        places: &[usize],
+        items: &mut [Item],
+        joining: Option<Joining>,
+        config: &DecoderConfig,
+        now: Timestamp,
+    ) {
         let lines = Vec::from_iter(places.iter().map(|place| {
             let item = &items[*place];
             Stamped { text: item.text(), time: item.sender.time }
@@ -89,11 +102,23 @@ impl Stream {
         if lines.iter().all(|line| is_blank(line.text) || is_guessed && is_prose(line.text)) {
             return;
         }
-        let joining = Joining::of(first, config);
+        let first = &items[places[0]].sender;
+        let joining = joining.unwrap_or_else(|| Joining::of(first, config));
         let parser = self.parser.get_or_insert_with(|| Box::new(Parser::new(&lines, first, config, now)));
-        let Some(events) = parser.read(&lines, joining, now) else { return };
-        assign(events, &places, joining, items);
+        if let Some(events) = parser.read(&lines, joining, now) {
+            assign(events, places, joining, items);
+        }
     }
+}
+
+/// Returns those of a stream's places that belong to its last event, if a later line may continue that.
+pub(super) fn unfinished_event<'p>(places: &'p [usize], items: &[Item]) -> &'p [usize] {
+    let begins = |place: &usize| !matches!(items[*place].reading, Reading::Continues(_));
+    let event = &places[places.iter().rposition(begins).unwrap_or(0)..];
+    let (Some(last), Some(newest)) = (event.last().map(|place| &items[*place]), items.last()) else { return &[] };
+    // A busy stream keeps the file from ever being idle, and must not hold back the last event of a quiet one.
+    let is_quiet = last.sender.time.zip(newest.sender.time).is_some_and(|(own, now)| own.plus(CONTINUED_WITHIN) < now);
+    if is_quiet || is_object(last.text().trim()) { &[] } else { event }
 }
 
 /// What becomes of a line at which no event begins.
@@ -183,9 +208,9 @@ impl Parser {
             let may_continue = match joining {
                 Joining::Never => false,
                 Joining::Traces => traces.follow(line.text) || sink.writer.decoder_config().format != Format::Log,
-                Joining::AsInFile => true,
+                Joining::AsInFile | Joining::InContainer => true,
             };
-            if !may_continue || previous.is_some_and(|previous| previous.is_apart_from(line)) {
+            if !may_continue || previous.is_some_and(|previous| previous.is_apart_from(line, joining)) {
                 reader.end_event(sink);
             }
             reader.take(number, Ok(line.text.as_bytes()), sink);

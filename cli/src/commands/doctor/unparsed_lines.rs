@@ -47,14 +47,15 @@ fn check_source(client: &Client, source: &SourceStatus) -> Option<Finding> {
         "the source `{name}` stores lines unparsed, and {} of its latest {} events would gain fields; {}",
         gains.len(),
         events.len(),
-        gains.first()?
+        gains.iter().max_by_key(|gain| gain.contains(" level="))?
     );
     let renaming =
         if name == "hec" { "; the `source` that Splunk's clients send becomes `source_extracted`" } else { "" };
-    let fix = format!(
-        "set `{name}: {{input: {input_kind}, format: auto}}` under `sources`; a line's time and level then leave its \
-         message, so check the rules that search for them{renaming}"
-    );
+    let effect = match input_kind.as_str() {
+        "loki" | "victoria" => "the lines stay as they were sent",
+        _ => "a line's time and level then leave its message, so check the rules that search for them",
+    };
+    let fix = format!("set `{name}: {{input: {input_kind}, format: auto}}` under `sources`; {effect}{renaming}");
     Some(Finding::warning(CHECK, problem, fix))
 }
 

@@ -4,9 +4,10 @@
 //! next part does not arrive within [`PART_SECONDS`]. Lines are then joined according to the source's `multiline`, or
 //! else if they are indented or belong to a stack trace. The event has the time and members of its first part.
 //!
-//! `stream` is `stdout` or `stderr`. A line that is a JSON object yields its members as fields, as in NDJSON; if it has
-//! its own `stream`, the container's becomes `stream_`. Any other line is the `message`. The event time is the
-//! container runtime's; a time written by the program stays a field.
+//! `stream` is `stdout` or `stderr`, and the event time is the container runtime's. The text is then
+//! [read like any pushed line](crate::pushed). A source that does not do that takes the fields of a JSON object or of a
+//! few well-known formats, and stores any other text as the `message`; if an object has its own `stream`, the
+//! container's becomes `stream_`.
 
 mod cri;
 mod docker;
@@ -29,7 +30,7 @@ use crate::text::INVALID_UTF8;
 use crate::{DecoderConfig, Format, Refusal};
 
 /// A program writes the lines of one event at once.
-const CONTINUED_WITHIN: Duration = Duration::from_secs(1);
+pub(crate) const CONTINUED_WITHIN: Duration = Duration::from_secs(1);
 
 /// The metadata of a line part.
 #[derive(Clone, Debug, Default)]
@@ -72,7 +73,8 @@ impl ContainerLine {
 impl LineParser for ContainerLine {
     fn parse(&mut self, line: &str, draft: &mut Draft<'_>) -> Result<(), Mismatch> {
         let part = (self.read)(line)?;
-        Ok(put(draft, &part.stream, &part.head, &part.text, None)?)
+        put_text(draft, &part.text)?;
+        Ok(put_envelope(draft, &part.stream, &part.head)?)
     }
 }
 
@@ -264,7 +266,7 @@ impl Stream {
         // Text below an object would keep it from being read as one, so only a setting joins them.
         if !self.is_configured && is_object(text) {
             self.flush_joined(sink);
-            return sink.event_or_text(numbers[0], |draft, why| put(draft, &self.name, &head, text, why));
+            return write(&self.name, &numbers, &head, text.as_bytes(), sink);
         }
         let Stream { name, joiner, lines, first, joined, .. } = self;
         *lines += 1;
@@ -278,7 +280,7 @@ impl Stream {
         let mut begins = joiner.is_empty();
         joiner.line(*lines, text.as_bytes(), |_, text| {
             begins = true;
-            put_joined(name, joined[0], first, text, sink);
+            write(name, joined, first, text, sink);
         });
         if begins {
             *first = head;
@@ -298,25 +300,38 @@ impl Stream {
 
     fn flush_joined(&mut self, sink: &mut Sink<'_>) {
         let Stream { name, joiner, first, joined, .. } = self;
-        joiner.flush(|_, text| put_joined(name, joined[0], first, text, sink));
+        joiner.flush(|_, text| write(name, joined, first, text, sink));
     }
 }
 
-fn put_joined(stream: &str, number: u64, head: &Head, text: &[u8], sink: &mut Sink<'_>) {
+/// Writes the text of the file's lines with these numbers.
+fn write(stream: &str, numbers: &[u64], head: &Head, text: &[u8], sink: &mut Sink<'_>) {
     let text = std::str::from_utf8(text).expect("lines of text, and ends of line between them, are text");
-    sink.event_or_text(number, |draft, why| put(draft, stream, head, text, why));
+    let is_read_later = sink.writer.reads_pushed_lines();
+    if is_read_later {
+        sink.writer.further_lines = numbers[1..].to_vec();
+    }
+    sink.event_or_text(numbers[0], |draft, why| {
+        match why {
+            None if !is_read_later => put_text(draft, text)?,
+            _ => draft.text(MESSAGE, text)?,
+        }
+        if let Some(why) = why {
+            draft.text(PARSE_ERROR, &why.to_string())?;
+        }
+        put_envelope(draft, stream, head)
+    });
 }
 
-/// Fills one event. `why` is the reason, if its text could not be parsed into fields.
-fn put(draft: &mut Draft<'_>, stream: &str, head: &Head, text: &str, why: Option<&Refusal>) -> Result<(), Refusal> {
-    match why {
-        None if is_object(text) => draft.object(text)?,
-        None if Mixed::default().any(text, draft) => {}
-        _ => draft.text(MESSAGE, text)?,
+fn put_text(draft: &mut Draft<'_>, text: &str) -> Result<(), Refusal> {
+    if is_object(text) {
+        return draft.object(text);
     }
-    if let Some(why) = why {
-        draft.text(PARSE_ERROR, &why.to_string())?;
-    }
+    if Mixed::default().any(text, draft) { Ok(()) } else { draft.text(MESSAGE, text) }
+}
+
+/// Adds what the container runtime says about a text.
+fn put_envelope(draft: &mut Draft<'_>, stream: &str, head: &Head) -> Result<(), Refusal> {
     if !head.members.is_empty() {
         draft.outer_object(&head.members)?;
     }

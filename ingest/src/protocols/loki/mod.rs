@@ -151,7 +151,8 @@ impl<'w> Push<'w> {
         if self.full {
             return;
         }
-        let parsed = self.writer.begin_pushed(self.tally.items() + 1, Sender::OfStream);
+        self.writer.begin_pushed(self.tally.items() + 1, Sender::OfStream);
+        let parsed = self.writer.replaces_pushed_lines();
         let outcome = self.writer.event(self.now, self.out, |draft| {
             let labels = &stream.labels;
             let metadata = &entry.metadata;

@@ -1,10 +1,11 @@
 //! Wraps lines as agents do, and hands them to the decoders of their protocols.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde_json::{Value, json};
 use vigil_ingest::protocols::{bulk, datadog, forward, hec, loki, otlp};
-use vigil_ingest::{Asked, Batch, Decoder, DecoderConfig, Writer};
+use vigil_ingest::{Asked, Batch, Decoder, DecoderConfig, Format, Writer};
 use vigil_model::{Class, Timestamp};
 
 use super::{NOW, Stored};
@@ -31,12 +32,16 @@ pub(super) enum Door {
     Datadog,
     Collector,
     Fluent,
+    /// `/v1/ingest`, with a body for each file.
+    Ingest,
+    Pod,
+    Syslog,
     Loki,
     Victoria,
 }
 
 impl Door {
-    pub(super) const ALL: [Door; 7] = [
+    pub(super) const OF_AGENTS: [Door; 7] = [
         Door::Filebeat,
         Door::Vector,
         Door::Splunk,
@@ -45,25 +50,52 @@ impl Door {
         Door::Collector,
         Door::Fluent,
     ];
+    /// The doors that store what a file source would.
+    pub(super) fn all() -> impl Iterator<Item = Door> {
+        Door::OF_AGENTS.into_iter().chain([Door::Ingest, Door::Pod])
+    }
+
     /// The doors whose clients expect their lines back.
     pub(super) const OF_STREAMS: [Door; 2] = [Door::Loki, Door::Victoria];
 
     /// Returns the level that its agent gives to every line.
     pub(super) fn assumed_level(self) -> Option<&'static str> {
-        matches!(self, Door::Datadog).then_some("info")
+        matches!(self, Door::Datadog | Door::Syslog).then_some("info")
     }
 
     pub(super) fn send(self, requests: &[Vec<Sent>], source: &DecoderConfig) -> Vec<Stored> {
-        let source = DecoderConfig { request_options: self.options(), ..source.clone() };
+        if matches!(self, Door::Ingest | Door::Pod) {
+            let files = BTreeSet::from_iter(requests.iter().flatten().map(|sent| sent.file));
+            return files.into_iter().flat_map(|file| self.send_file(file, requests, source)).collect();
+        }
+        let format = if matches!(self, Door::Syslog) { Format::Syslog } else { source.format };
+        let source = DecoderConfig { request_options: self.options(), format, ..source.clone() };
         let mut batch = Batch::new(Class::Logs);
         let mut writer = Writer::new(source.clone());
         for request in requests.iter().filter(|request| !request.is_empty()) {
-            // Only Fluent's requests share a connection.
-            if !matches!(self, Door::Fluent) {
+            // The requests of the others share no connection.
+            if !matches!(self, Door::Fluent | Door::Syslog) {
                 writer = Writer::new(source.clone());
             }
             self.decode(&self.body(request), &source, &mut writer, &mut batch);
         }
+        Stored::all(&mut batch)
+    }
+
+    /// Feeds one file in pieces that end wherever a request does.
+    fn send_file(self, file: usize, requests: &[Vec<Sent>], source: &DecoderConfig) -> Vec<Stored> {
+        let format = if matches!(self, Door::Pod) { Format::Cri } else { source.format };
+        let labels = vec![("log.file.path".to_owned(), path(file))];
+        let mut decoder = Decoder::new(DecoderConfig { format, labels, ..source.clone() });
+        let mut batch = Batch::new(Class::Logs);
+        for request in requests {
+            let lines = request.iter().filter(|sent| sent.file == file).map(|sent| match self {
+                Door::Pod => as_cri(&sent.line),
+                _ => format!("{}\n", sent.line),
+            });
+            decoder.feed(lines.collect::<String>().as_bytes(), NOW, &mut batch);
+        }
+        decoder.finish(NOW, &mut batch);
         Stored::all(&mut batch)
     }
 
@@ -73,7 +105,13 @@ impl Door {
             Door::Victoria => ("_time", "_msg"),
             _ => return None,
         };
-        Some(Arc::new(Asked { times: vec![time.to_owned()], messages: vec![message.to_owned()], ..Asked::default() }))
+        let stream = Vec::from_iter(matches!(self, Door::Victoria).then(|| "path".to_owned()));
+        Some(Arc::new(Asked {
+            times: vec![time.to_owned()],
+            messages: vec![message.to_owned()],
+            stream,
+            ..Asked::default()
+        }))
     }
 
     fn decode(self, body: &[u8], source: &DecoderConfig, writer: &mut Writer, batch: &mut Batch) {
@@ -95,6 +133,12 @@ impl Door {
                     forward::Message::read(body, &|_, _| unreachable!()).expect("a valid body").expect("no heartbeat");
                 while message.events(writer, NOW, batch) {}
             }
+            Door::Syslog => {
+                for message in body.split(|byte| *byte == b'\n').filter(|message| !message.is_empty()) {
+                    writer.line(message, NOW, batch).expect("a valid message");
+                }
+            }
+            Door::Ingest | Door::Pod => unreachable!("it takes files"),
             Door::Loki => _ = loki::json(body, writer, NOW, batch).expect("a valid body"),
             Door::Victoria => {
                 let mut decoder = Decoder::of_json_lines(source);
@@ -114,6 +158,9 @@ impl Door {
             Door::Datadog => json!(items),
             Door::Collector => json!({"resourceLogs": [{"scopeLogs": [{"logRecords": items}]}]}),
             Door::Loki => json!({ "streams": items }),
+            Door::Syslog | Door::Ingest | Door::Pod => {
+                return items.iter().flat_map(|line| [line.as_str().expect("a line"), "\n"]).collect::<String>().into();
+            }
         };
         document.to_string().into_bytes()
     }
@@ -140,9 +187,19 @@ impl Door {
                 "attributes": [{"key": "log.file.path", "value": {"stringValue": path}}],
             }),
             Door::Fluent => json!([seconds.unwrap_or(0), {"log": line, "path": path}]),
+            Door::Syslog => json!(format!("<14>1 {NOW} web-1 app{} - - [file@1 path=\"{path}\"] {line}", sent.file)),
+            Door::Ingest | Door::Pod => json!(line),
             Door::Loki => json!({"stream": {"filename": path}, "values": [[time.unwrap_or(NOW).0.to_string(), line]]}),
-            Door::Victoria => json!({"_time": text, "_msg": line, "path": path}),
+            Door::Victoria => json!({"_time": text, "_msg": line, "path": path, "run": "7"}),
         }
+    }
+}
+
+/// Writes a line as a container runtime does, which splits a long one.
+fn as_cri(line: &str) -> String {
+    match line.split_at_checked(70) {
+        Some((start, rest)) => format!("{NOW} stdout P {start}\n{NOW} stdout F {rest}\n"),
+        None => format!("{NOW} stdout F {line}\n"),
     }
 }
 

@@ -4,13 +4,14 @@ use expect_test::expect;
 use serde_json::{Value, json};
 use vigil_ingest::limits::PUSHED_BYTES_MAX;
 use vigil_ingest::protocols::bulk::{self, Outcome};
-use vigil_ingest::{DecoderConfig, Format, Pipeline};
-use vigil_model::Timestamp;
+use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Pipeline, StageContext};
 use vigil_model::limits::RECORD_FIELDS_MAX;
+use vigil_model::{Class, Timestamp};
 
 use super::agents::{Door, Sent};
-use super::{NOW, detecting};
+use super::{NOW, Stored, detecting};
 use crate::protocols::{decoded, shown};
+use crate::scrub::{list, map, scalar};
 
 const ERROR: &str = "2026-08-15 12:00:00 ERROR could not pay";
 const TRACE: &str = "\tat shop.Pay.run(Pay.java:12)";
@@ -43,7 +44,7 @@ fn the_sender_wins_every_conflict_in_every_format() {
     let time = "2026-08-15T13:00:00Z".parse::<Timestamp>().ok();
     for format in [Format::Detect, Format::Json, Format::Mixed] {
         let source = DecoderConfig { format, labels: vec![("env".to_owned(), "prod".to_owned())], ..detecting() };
-        for door in Door::ALL {
+        for door in Door::OF_AGENTS {
             let request = vec![Sent { file: 0, offset: 0, line: line.to_string(), time }];
             let [event] = &door.send(&[request], &source)[..] else { panic!("{door:?}: not one event") };
             assert_eq!((event.time, event.message.as_deref()), (time, Some("paid")), "{format:?}, {door:?}");
@@ -164,4 +165,47 @@ fn the_header_of_a_named_format_wins_over_the_time_of_reading() {
         2026-12-01T00:00:00Z {"host.name": Str("web-1"), "log.syslog.appname": Str("named"), "message": Str("refused"), "process.name": Str("named"), "process.pid": Int(1), "time_extracted": Str("2026-08-15T12:00:00Z")}
         2026-08-15T12:00:00Z {"host.name": Str("web-1"), "log.syslog.appname": Str("named"), "message": Str("refused"), "process.name": Str("named"), "process.pid": Int(1)}
     "#]].assert_eq(&[Format::Detect, Format::Syslog].map(of).concat());
+}
+
+/// Feeds the lines of a container one by one. Returns the events, and which lines were held after each.
+fn follow_pod(lines: &[(u32, &str, &str)]) -> (Vec<Stored>, Vec<Vec<u64>>) {
+    let mut decoder = Decoder::new(DecoderConfig { format: Format::Cri, ..detecting() });
+    let mut batch = Batch::new(Class::Logs);
+    let mut held = Vec::new();
+    for (second, stream, line) in lines {
+        decoder.feed(format!("2026-08-15T12:00:{second:02}Z {stream} {line}\n").as_bytes(), NOW, &mut batch);
+        assert!(decoder.follow(DecoderConfig { format: Format::Cri, ..detecting() }));
+        held.push(decoder.held().expect("the format is known"));
+    }
+    decoder.idle(NOW, &mut batch);
+    assert_eq!(decoder.held(), Some(Vec::new()));
+    (Stored::all(&mut batch), held)
+}
+
+#[test]
+fn a_pod_holds_the_lines_of_an_event_until_it_has_ended() {
+    let (events, held) = follow_pod(&[
+        (0, "stderr P", "2026-08-15 12:00:00 ERROR could not"),
+        (0, "stderr F", " pay"),
+        (0, "stderr F", "main.pay"),
+        (0, "stderr F", "\tpay.go:12"),
+        (0, "stderr F", "main.main"),
+        (3, "stdout F", r#"{"msg":"one"}"#),
+        (3, "stdout F", r#"{"msg":"two"}"#),
+    ]);
+    let messages = Vec::from_iter(events.iter().map(|event| event.message.as_deref().unwrap()));
+    assert_eq!(messages, ["could not pay\nmain.pay\n\tpay.go:12\nmain.main", "one", "two"]);
+    assert_eq!(held, [&[1][..], &[1, 2], &[1, 2, 3], &[1, 2, 3, 4], &[1, 2, 3, 4, 5], &[], &[]]);
+}
+
+#[test]
+fn the_client_of_a_stream_sees_what_a_stage_adds() {
+    let stages = list(vec![map([("set", map([("team", scalar("shop"))]))])]);
+    let pipeline = Pipeline::read(&stages, &mut StageContext::bare()).into();
+    let line = r#"{"user":"al"}"#.to_owned();
+    let request = vec![Sent { file: 0, offset: 0, line, time: None }];
+    let [event] = &Door::Loki.send(&[request], &DecoderConfig { pipeline, ..detecting() })[..] else { panic!() };
+    let (_, shown) = event.for_client();
+    assert_eq!(event.fields["user"], "al");
+    assert_eq!(Vec::from_iter(shown.keys()), ["filename", "message", "team"]);
 }

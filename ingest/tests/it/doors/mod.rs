@@ -5,12 +5,14 @@
 mod agents;
 mod examples;
 mod logs;
+mod searches;
 
 use std::collections::BTreeMap;
 
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Pipeline};
 use vigil_model::common::CommonField;
 use vigil_model::{Class, Record, Timestamp};
+use vigil_query::stream::{STREAM_FIELDS, Stream};
 
 use self::agents::{Door, Sent};
 use self::logs::{Log, Random};
@@ -34,10 +36,13 @@ struct Stored {
 impl Stored {
     fn of(record: &Record<'_>) -> Stored {
         let common = |field: CommonField| field.find(|name| record.get(name)).map(|(_, value)| value.to_string());
+        // A container runtime and a syslog client stamp every line, so that its own time becomes a field.
+        let of_line = || record.get("time_extracted")?.as_str()?.parse().ok();
         Stored {
-            time: (!record.time_assumed()).then(|| record.time()),
+            time: if record.time() == NOW { of_line() } else { Some(record.time()) },
             level: common(CommonField::Level),
-            message: common(CommonField::Message).map(|message| message.trim_end_matches('\n').to_owned()),
+            // A container's log may lose a blank line between the lines of an event.
+            message: common(CommonField::Message).map(|message| message.trim_end_matches('\n').replace("\n\n", "\n")),
             fields: record.fields().map(|(name, value)| (name.to_owned(), value.to_string())).collect(),
         }
     }
@@ -45,6 +50,14 @@ impl Stored {
     fn all(batch: &mut Batch) -> Vec<Stored> {
         assert_eq!(batch.rejects().named(), []);
         batch.waiting().map(|record| Stored::of(&record)).collect()
+    }
+
+    /// Returns the labels and the fields that a client of Loki or VictoriaLogs sees.
+    fn for_client(&self) -> (Vec<String>, BTreeMap<String, String>) {
+        let stream = Stream::of(self.fields.get(STREAM_FIELDS).map(String::as_str));
+        let mut shown = self.fields.clone();
+        shown.retain(|name, _| !stream.hides(name));
+        (stream.labels().map(str::to_owned).collect(), shown)
     }
 
     fn has_word(&self, word: &str) -> bool {
@@ -115,13 +128,14 @@ fn every_door_stores_what_was_logged() {
         let mut random = Random(seed);
         let logs = Vec::from_iter((0..=random.below(3)).map(|_| Log::random(&mut random)));
         let requests = requests(&logs, true, &mut random);
-        for door in Door::ALL {
+        for door in Door::all() {
             let stored = door.send(&requests, &detecting());
             for (file, log) in logs.iter().enumerate() {
                 let context = format!("seed {seed}, {door:?}, the log\n{}", log.text());
                 let stored = of_file(&stored, file);
                 let followed = follow_file(&log.text());
                 assert_eq!([stored.len(), followed.len()], [log.events.len(); 2], "{context}: {stored:#?}");
+                searches::assert_same_answers(&stored, &followed, &mut random, &context);
                 for ((stored, followed), logged) in stored.into_iter().zip(&followed).zip(&log.events) {
                     assert_eq!(
                         (stored.time, stored.level.as_deref()),
@@ -145,7 +159,7 @@ fn no_word_is_lost_wherever_a_request_ends() {
         if random.below(2) == 0 {
             requests.iter_mut().flatten().for_each(|sent| sent.file = 0);
         }
-        for door in Door::ALL.into_iter().chain(Door::OF_STREAMS) {
+        for door in Door::all().chain(Door::OF_STREAMS).chain([Door::Syslog]) {
             let stored = door.send(&requests, &detecting());
             for word in logs.iter().flat_map(|log| &log.events).flat_map(|event| &event.words) {
                 let events = stored.iter().filter(|event| event.has_word(word)).count();
@@ -155,20 +169,45 @@ fn no_word_is_lost_wherever_a_request_ends() {
     }
 }
 
+/// Syslog has a message for each line, and the clients of streams expect their lines back.
 #[test]
-fn clients_of_streams_get_their_lines_back() {
+fn a_door_that_cannot_join_reads_the_first_line_of_each_event() {
     for seed in seeds() {
         let mut random = Random(seed);
         let log = Log::random(&mut random);
         let requests = requests(std::slice::from_ref(&log), true, &mut random);
-        for door in Door::OF_STREAMS {
+        let first_lines: String =
+            log.lines().filter(|(begins, _)| *begins).flat_map(|(_, line)| [line, "\n"]).collect();
+        let followed = follow_file(&first_lines);
+        for door in Door::OF_STREAMS.into_iter().chain([Door::Syslog]) {
+            let context = format!("seed {seed}, {door:?}, the log\n{}", log.text());
             let stored = door.send(&requests, &detecting());
-            let lines = stored.iter().map(|event| event.message.as_deref().unwrap());
-            assert!(lines.eq(log.lines().map(|(_, line)| line)), "seed {seed}, {door:?}: {stored:#?}");
-            let first_lines = stored.iter().zip(log.lines()).filter(|(_, (begins, _))| *begins);
-            for ((stored, _), logged) in first_lines.zip(&log.events) {
-                assert_eq!(stored.level.as_deref(), Some(logged.level), "seed {seed}, {door:?}: {stored:?}");
+            assert_eq!(stored.len(), log.lines().count(), "{context}");
+            let firsts = stored.iter().zip(log.lines()).filter(|(_, (begins, _))| *begins);
+            let firsts = Vec::from_iter(firsts.map(|(stored, _)| stored));
+            searches::assert_same_answers(&firsts, &followed, &mut random, &context);
+            for (stored, followed) in firsts.into_iter().zip(&followed) {
+                assert_eq!(stored.level, followed.level, "{context}: {stored:?}");
+                if matches!(door, Door::Syslog) {
+                    assert_eq!(stored.message, followed.message, "{context}: {stored:?}");
+                }
             }
+        }
+    }
+}
+
+#[test]
+fn clients_of_streams_get_back_what_they_sent() {
+    for seed in seeds() {
+        let mut random = Random(seed);
+        let log = Log::random(&mut random);
+        let requests = requests(std::slice::from_ref(&log), false, &mut random);
+        for door in Door::OF_STREAMS {
+            let [read, unread] = [true, false].map(|detects_pushed_lines| {
+                let source = DecoderConfig { detects_pushed_lines, pipeline: Pipeline::usual(), ..detecting() };
+                Vec::from_iter(door.send(&requests, &source).iter().map(Stored::for_client))
+            });
+            assert_eq!(read, unread, "seed {seed}, {door:?}");
         }
     }
 }
@@ -185,7 +224,7 @@ fn real_files_mean_the_same_by_every_door() {
         let followed = follow_file(&text);
         let sent = |(offset, line): (usize, &str)| Sent { file: 0, offset, line: line.to_owned(), time: None };
         let request = [Vec::from_iter(text.trim_start_matches(['\r', '\n']).lines().enumerate().map(sent))];
-        for door in Door::ALL {
+        for door in Door::all() {
             let stored = door.send(&request, &detecting());
             let level_of_agent = door.assumed_level().map(str::to_owned);
             let expected = followed

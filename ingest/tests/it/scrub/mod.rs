@@ -40,17 +40,17 @@ fn assert_masks(scrubber: &Scrubber, lines: &str) {
 }
 
 /// Builds a scalar settings node.
-fn scalar(text: &str) -> Node {
+pub(crate) fn scalar(text: &str) -> Node {
     Node { at: Place::default(), content: Content::Scalar(text.to_owned()) }
 }
 
 /// Builds a list settings node.
-fn list(items: Vec<Node>) -> Node {
+pub(crate) fn list(items: Vec<Node>) -> Node {
     Node { at: Place::default(), content: Content::List(items) }
 }
 
 /// Builds a map settings node.
-fn map<const N: usize>(entries: [(&str, Node); N]) -> Node {
+pub(crate) fn map<const N: usize>(entries: [(&str, Node); N]) -> Node {
     let entry = |(key, value): (&str, Node)| Entry { key: key.to_owned(), at: Place::default(), value };
     Node { at: Place::default(), content: Content::Map(entries.into_iter().map(entry).collect()) }
 }
