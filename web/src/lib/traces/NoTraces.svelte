@@ -27,7 +27,7 @@
   ]);
   const exporter = $derived([
     'exporters:',
-    '  otlphttp/vigil:',
+    '  otlp_http/vigil:',
     `    traces_endpoint: ${endpoint}`,
     ...(session.open ? [] : ['    headers: {Authorization: "Bearer ${env:VIGIL_TOKEN}"}']),
   ]);
