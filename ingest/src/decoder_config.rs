@@ -6,6 +6,7 @@ use encoding_rs::Encoding;
 use jiff::tz::TimeZone;
 use vigil_model::Timestamp;
 
+use crate::attempt::Attempt;
 use crate::counts::Counts;
 use crate::formats::defined::{Defined, UserFormat};
 use crate::formats::log::Layout;
@@ -234,8 +235,8 @@ pub struct DecoderConfig {
     /// Whether invalid JSON is stored as plain text with a `parse_error`. Otherwise it is rejected, since the sender
     /// receives the error.
     pub lenient: bool,
-    /// Whether the request has an idempotency key, so that a retry must yield the same events.
-    pub keyed: bool,
+    /// Set if a retry of the request must keep the same events, and the pipeline would not do so by itself.
+    pub attempt: Option<Arc<Attempt>>,
     /// The stages that each event passes before it is stored.
     pub pipeline: Arc<Pipeline>,
     /// The source's counters.
@@ -271,7 +272,7 @@ impl Default for DecoderConfig {
             original: false,
             octets: false,
             lenient: false,
-            keyed: false,
+            attempt: None,
             pipeline: Pipeline::usual(),
             counts: None,
             request_options: None,

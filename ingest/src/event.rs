@@ -447,11 +447,11 @@ impl EventWriter {
         let mut event = Event { fields: &mut self.fields.builder, time, time_assumed, now };
         let outcome = match &mut self.explain {
             None if out.class() == Class::Traces => self.decoder_config.pipeline.run_span(&mut event),
-            None => self.decoder_config.pipeline.run(&mut event, self.decoder_config.keyed, &mut self.harmless),
+            None => self.decoder_config.pipeline.run(&mut event, &self.decoder_config, &mut self.harmless),
             Some(explain) => {
                 explain(Shown::Parsed { format: self.decoder_config.format.name(), line: self.number }, &event);
                 let mut shown = |stage, event: &Event<'_>, outcome| explain(Shown::Stage(stage, outcome), event);
-                self.decoder_config.pipeline.run_shown(&mut event, &mut shown)
+                self.decoder_config.pipeline.run_shown(&mut event, &self.decoder_config, &mut shown)
             }
         };
         let time = event.time;

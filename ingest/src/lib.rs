@@ -24,6 +24,7 @@
 //!   kept as private-use characters and noted in `parse_error`.
 
 mod assumptions;
+mod attempt;
 mod batch;
 mod condition;
 mod counts;
@@ -80,6 +81,7 @@ pub mod scrub {
 }
 
 pub use assumptions::assumptions;
+pub use attempt::Attempt;
 pub use batch::{Batch, Reject, Rejects};
 pub use counts::{Counts, CountsSnapshot, Problem};
 pub use datagram::Datagrams;

@@ -11,6 +11,10 @@ pub const LINE_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub const SYSLOG_NAME_BYTES_MAX: usize = 128;
 /// Total bytes of buffered bodies with an idempotency key; beyond this, requests are refused as busy.
 pub const KEYED_BYTES_MAX: usize = 128 * 1024 * 1024;
+/// Requests with an idempotency key whose decisions a pipeline remembers for a retry; the oldest are forgotten.
+pub const UNFINISHED_REQUESTS_MAX: usize = 1_024;
+/// Events of all those requests. Each takes a byte.
+pub const UNFINISHED_EVENTS_MAX: usize = 16 * 1024 * 1024;
 /// Submissions of one request that wait for the disk at once; beyond this, the socket is not read.
 pub const REQUEST_SUBMISSIONS_MAX: usize = 8;
 /// Base-2 logarithm of the window that a zstd body may require: 8 MiB, as RFC 9659 specifies for HTTP.

@@ -15,10 +15,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use vigil_model::tree::{Content, Fault, Node};
-use vigil_model::{RecordBuilder, Timestamp, Value};
+use vigil_model::{Hash, RecordBuilder, Timestamp, Value};
 use vigil_query::stream::{STREAM_FIELDS, Stream};
 
-use crate::ThreatList;
+use crate::attempt::{Attempt, Pass, Unfinished};
 use crate::event::MESSAGE;
 use crate::limits::STAGES_MAX;
 use crate::span_structure::SpanStructure;
@@ -26,6 +26,7 @@ use crate::stage::{Event, Stage, StageContext, StageOutcome, Summary, SummaryVal
 use crate::stages;
 use crate::stages::normalise::Normalise;
 use crate::stages::scrub::{Harmless, Scrubber};
+use crate::{DecoderConfig, ThreatList};
 
 /// The stages of one source. Nothing leaves `ingest` unscrubbed: a list without a scrubbing stage gets the default one,
 /// unless it says `scrub: off`. Scrubbing runs after the last stage that writes text, and after `normalise`.
@@ -33,6 +34,8 @@ pub struct Pipeline {
     steps: Vec<Step>,
     /// The plugins that events pass after all steps.
     plugins: Vec<String>,
+    /// What the steps have decided for requests that may be retried. It lasts as long as their own state.
+    unfinished: Unfinished,
 }
 
 struct Step {
@@ -41,8 +44,6 @@ struct Step {
     /// Its index in the settings, if it is listed there.
     item: Option<usize>,
     dropped: AtomicU64,
-    /// Number of events that went past it because their request had an idempotency key.
-    bypassed: AtomicU64,
 }
 
 impl Pipeline {
@@ -52,13 +53,13 @@ impl Pipeline {
         Arc::clone(USUAL.get_or_init(|| {
             let mut making = StageContext::bare();
             let steps = ["normalise", "scrub"].map(|name| Step::bare(name, &mut making));
-            Arc::new(Pipeline { steps: steps.into(), plugins: Vec::new() })
+            Arc::new(Pipeline { steps: steps.into(), plugins: Vec::new(), unfinished: Unfinished::default() })
         }))
     }
 
     /// Returns an empty pipeline, for data that is already scrubbed and for parser tests.
     pub fn none() -> Arc<Pipeline> {
-        Arc::new(Pipeline { steps: Vec::new(), plugins: Vec::new() })
+        Arc::new(Pipeline { steps: Vec::new(), plugins: Vec::new(), unfinished: Unfinished::default() })
     }
 
     /// Parses a list of stages, each a name with optional options. Errors go to `making.faults`.
@@ -85,7 +86,7 @@ impl Pipeline {
             let message = format!("{} stages are more than {STAGES_MAX}", items.len());
             making.faults.push(Fault { at: node.at, message });
         }
-        let Pipeline { mut steps, plugins } = Pipeline::as_listed(items, earlier, making);
+        let Pipeline { mut steps, plugins, .. } = Pipeline::as_listed(items, earlier, making);
         if !steps.iter().any(|step| step.stage.scrubs()) {
             let position = usize::from(steps.first().is_some_and(|step| step.name == "normalise"));
             steps.insert(position, Step::bare("scrub", making));
@@ -98,7 +99,7 @@ impl Pipeline {
             }
             later.insert(0, Arc::clone(&step.stage));
         }
-        Pipeline { steps, plugins }
+        Pipeline { steps, plugins, unfinished: Unfinished::default() }
     }
 
     fn as_listed(items: &[Node], earlier: &[Step], making: &mut StageContext<'_>) -> Pipeline {
@@ -118,7 +119,7 @@ impl Pipeline {
                 making.faults.push(Fault { at: item.at, message });
             }
         }
-        Pipeline { steps, plugins }
+        Pipeline { steps, plugins, unfinished: Unfinished::default() }
     }
 
     /// Returns the names of the plugins that events pass after the stages.
@@ -126,34 +127,37 @@ impl Pipeline {
         &self.plugins
     }
 
-    /// Runs an event through the stages. With `keyed`, stateful stages are skipped. `harmless` holds what each
-    /// scrubbing stage of this pipeline knows from the input's earlier events.
-    pub(crate) fn run(&self, event: &mut Event<'_>, keyed: bool, harmless: &mut Vec<Harmless>) -> StageOutcome {
-        harmless.resize_with(self.steps.len(), Harmless::default);
-        for (step, harmless) in self.steps.iter().zip(harmless) {
-            if keyed && step.stage.remembers() {
-                step.bypassed.fetch_add(1, Ordering::Relaxed);
-                continue;
-            }
-            if let Some(scrubber) = step.stage.scrubber() {
-                scrubber.next_event(event.fields, harmless);
-            } else if step.apply(event) == StageOutcome::Drop {
-                step.dropped.fetch_add(1, Ordering::Relaxed);
-                return StageOutcome::Drop;
-            }
-        }
-        StageOutcome::Keep
+    /// Begins an attempt at the request with this idempotency key and hash. Returns `None` if no stage has a memory.
+    pub fn attempt(&self, key: Hash, request: Hash) -> Option<Arc<Attempt>> {
+        let remembers = self.steps.iter().any(|step| step.stage.remembers());
+        remembers.then(|| Arc::new(self.unfinished.attempt([key, request])))
     }
 
-    /// Returns a warning for each stage that some events have gone past.
-    pub fn warnings(&self) -> impl Iterator<Item = String> {
-        let counts = self.steps.iter().map(|step| (step.name, step.bypassed.load(Ordering::Relaxed)));
-        counts.filter(|(_, events)| *events > 0).map(|(stage, events)| {
-            format!(
-                "the stage `{stage}` was skipped for events with an idempotency key, as `vigil ingest` and the \
-                     client libraries send them ({events} so far)"
-            )
-        })
+    /// Runs an event through the stages. `harmless` holds what each scrubbing stage of this pipeline knows from the
+    /// input's earlier events.
+    pub(crate) fn run(
+        &self,
+        event: &mut Event<'_>,
+        config: &DecoderConfig,
+        harmless: &mut Vec<Harmless>,
+    ) -> StageOutcome {
+        harmless.resize_with(self.steps.len(), Harmless::default);
+        let mut run = |pass| {
+            let steps = self.steps.iter().zip(&mut *harmless);
+            for (step, harmless) in steps.filter(|(step, _)| pass == Pass::First || !step.stage.counts_events()) {
+                if let Some(scrubber) = step.stage.scrubber() {
+                    scrubber.next_event(event.fields, harmless);
+                } else if step.apply(event, config) == StageOutcome::Drop && pass != Pass::Kept {
+                    step.dropped.fetch_add(1, Ordering::Relaxed);
+                    return StageOutcome::Drop;
+                }
+            }
+            StageOutcome::Keep
+        };
+        match &config.attempt {
+            Some(attempt) => attempt.decide(run),
+            None => run(Pass::First),
+        }
     }
 
     /// Runs a span through the stages that apply to spans.
@@ -173,10 +177,11 @@ impl Pipeline {
     pub(crate) fn run_shown(
         &self,
         event: &mut Event<'_>,
+        config: &DecoderConfig,
         after: &mut dyn FnMut(&'static str, &Event<'_>, StageOutcome),
     ) -> StageOutcome {
         for step in &self.steps {
-            let outcome = step.apply(event);
+            let outcome = step.apply(event, config);
             after(step.name, event, outcome);
             if outcome == StageOutcome::Drop {
                 return outcome;
@@ -274,24 +279,27 @@ fn scrubbing_after_normalise(mut steps: Vec<Step>) -> Vec<Step> {
 }
 
 impl Step {
+    fn new(name: &'static str, stage: Arc<dyn Stage>) -> Step {
+        Step { name, stage, item: None, dropped: AtomicU64::new(0) }
+    }
+
     /// Applies the stage. The client of a stream sees what a configured stage adds, unlike the fields of its line and
     /// what `normalise` derives from them.
-    fn apply(&self, event: &mut Event<'_>) -> StageOutcome {
-        if self.name == "normalise" || !Stream::of(event.text(STREAM_FIELDS)).has_gained_fields() {
-            return self.stage.apply(event);
-        }
-        let before = BTreeSet::from_iter(event.fields.names().map(<[u8]>::to_vec));
-        let outcome = self.stage.apply(event);
+    fn apply(&self, event: &mut Event<'_>, config: &DecoderConfig) -> StageOutcome {
+        let shows_additions = self.name != "normalise" && Stream::of(event.text(STREAM_FIELDS)).has_gained_fields();
+        let before = shows_additions.then(|| BTreeSet::from_iter(event.fields.names().map(<[u8]>::to_vec)));
+        let outcome = if config.time_field.is_some() && !event.time_assumed {
+            self.stage.apply_without_guessing_time(event)
+        } else {
+            self.stage.apply(event)
+        };
+        let Some(before) = before else { return outcome };
         let added = event.fields.iter().map(|(name, _)| name).filter(|name| !before.contains(name.as_bytes()));
         if let Some(listed) = Stream::of(event.text(STREAM_FIELDS)).showing(added) {
             event.fields.remove(STREAM_FIELDS);
             event.fields.push(STREAM_FIELDS, Value::Str(&listed));
         }
         outcome
-    }
-
-    fn new(name: &'static str, stage: Arc<dyn Stage>) -> Step {
-        Step { name, stage, item: None, dropped: AtomicU64::new(0), bypassed: AtomicU64::new(0) }
     }
 
     /// Returns a second run of the same stage.
@@ -372,6 +380,7 @@ mod tests {
         let pipeline = Pipeline {
             steps: vec![Step::new("says", Arc::new(Summarizer)), Step::new("scrubs", Arc::new(Scrubs))],
             plugins: Vec::new(),
+            unfinished: Unfinished::default(),
         };
         let mut emitted = Vec::new();
         pipeline.summaries(Timestamp(0), true, &mut |summary| emitted.extend(summary.fields));

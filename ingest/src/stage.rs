@@ -56,9 +56,18 @@ pub trait Stage: Send + Sync {
     /// Modifies or drops the event.
     fn apply(&self, event: &mut Event<'_>) -> StageOutcome;
 
-    /// Whether its result depends on earlier events. Such a stage is skipped for a request with an idempotency key,
-    /// whose retry must yield the same events.
+    /// Like [`Stage::apply`], for an event that has its time from the configured field, which no guess overrides.
+    fn apply_without_guessing_time(&self, event: &mut Event<'_>) -> StageOutcome {
+        self.apply(event)
+    }
+
+    /// Whether its result depends on earlier events, and may differ for the retry of a request.
     fn remembers(&self) -> bool {
+        self.counts_events()
+    }
+
+    /// Whether it drops events by how many it has seen, so that it must not see one twice.
+    fn counts_events(&self) -> bool {
         false
     }
 

@@ -110,11 +110,12 @@ fn a_filter_that_an_older_member_would_misread_is_refused() {
 }
 
 #[test]
-fn a_stage_that_a_keyed_request_skips_is_reported() {
+fn dedupe_applies_to_a_keyed_request_once() {
     let cluster = Cluster::with_settings(&[("a", "pipeline: [dedupe]")]);
     let client = cluster.sites[0].client();
-    client.post("/v1/ingest", &[("idempotency-key", "k")], b"same\nsame\n").unwrap();
-    assert_eq!(client.get("/v1/status", &[]).unwrap().text.matches("`dedupe` was skipped").count(), 1);
+    let send = |key: &str| client.post("/v1/ingest", &[("idempotency-key", key)], b"same\nsame\n").unwrap().text;
+    let accepted = |key: &str| serde_json::from_str::<Value>(&send(key)).unwrap()["accepted"].as_u64();
+    assert_eq!([accepted("k"), accepted("k"), accepted("other")], [Some(1), Some(1), Some(0)]);
 }
 
 #[test]

@@ -48,8 +48,7 @@ impl EventWriter {
             (sender, config.format),
             (Sender::Runtime, Format::Cri | Format::Docker) | (Sender::Syslog, Format::Syslog)
         );
-        // What is detected depends on how the bytes arrive, and a retry must yield the same events.
-        if is_envelope && config.detects_pushed_lines && !config.keyed && self.pushed.is_none() {
+        if is_envelope && config.detects_pushed_lines && self.pushed.is_none() {
             self.read_pushed_lines(None, sender);
         }
     }

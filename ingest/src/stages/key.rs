@@ -60,7 +60,7 @@ pub(super) fn short(text: &str) -> String {
     format!("{}…", front(text, SUMMARY_TEXT_BYTES_MAX))
 }
 
-/// Locks the state, ignoring poisoning: it holds only counters, which remain usable after a panic.
-pub(super) fn locked<T>(state: &Mutex<T>) -> MutexGuard<'_, T> {
+/// Locks the state, ignoring poisoning: it holds only counters and outcomes, which remain usable after a panic.
+pub(crate) fn locked<T>(state: &Mutex<T>) -> MutexGuard<'_, T> {
     state.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -9,7 +9,7 @@ mod drop;
 mod geoip;
 mod host;
 mod keep;
-mod key;
+pub(crate) mod key;
 mod limit;
 mod lookup;
 pub(crate) mod normalise;

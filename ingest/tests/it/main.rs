@@ -1,6 +1,7 @@
 //! Tests that input bytes decode to the expected events, however they are split.
 
 mod ambiguous;
+mod attempts;
 mod chunks;
 mod containers;
 mod datagrams;

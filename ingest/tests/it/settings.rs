@@ -10,11 +10,11 @@ use crate::{decode, decoder_config};
 
 const AT: Place = Place { line: 1, column: 1 };
 
-fn text(text: &str) -> Node {
+pub(crate) fn text(text: &str) -> Node {
     Node { at: AT, content: Content::Scalar(text.to_owned()) }
 }
 
-fn map(entries: &[(&str, Node)]) -> Node {
+pub(crate) fn map(entries: &[(&str, Node)]) -> Node {
     let entry = |(key, value): &(&str, Node)| Entry { key: (*key).to_owned(), at: AT, value: value.clone() };
     Node { at: AT, content: Content::Map(entries.iter().map(entry).collect()) }
 }

@@ -8,7 +8,7 @@ use vigil_backend::SubmitOptions;
 use vigil_crdt::IdempotencyRow;
 use vigil_crdt::control::TokenId;
 use vigil_ingest::limits::{KEYED_REQUEST_BYTES_MAX, WHOLE_BATCH_BYTES_MAX};
-use vigil_ingest::{DecoderConfig, Transforms};
+use vigil_ingest::{Attempt, DecoderConfig, Transforms};
 use vigil_model::{Hash, Records};
 use vigil_node::{Idempotent, Refusal};
 
@@ -52,26 +52,58 @@ pub(crate) async fn ingest(
     key: Hash,
 ) -> Result<Outcome, Failure> {
     let (bytes, _room) = inputs::whole_body(app, headers, body, KEYED_REQUEST_BYTES_MAX).await?;
-    let order = IngestOptions { decoder_config: DecoderConfig { keyed: true, ..order.decoder_config }, ..order };
     let request = request_hash(&order.decoder_config, &bytes);
     let key = with_labels(app, key, &order.decoder_config.labels).await.map_err(Failure::Refused)?;
+    // This comes first, because an attempt that is still running gives up its decisions once its row is complete.
+    let attempt = order.decoder_config.pipeline.attempt(key, request);
     let attempts = earlier_attempts(app, key, request).await.map_err(Failure::Refused)?;
-    let row = attempts.last().cloned();
+    if let Some(attempt) = &attempt
+        && !attempts.iter().all(|row| can_resume(app, attempt, row))
+    {
+        attempt.forget();
+    }
+    // How the lines of a container are read depends on the clock, and a retry must yield the same events.
+    let decoder_config = DecoderConfig { attempt: attempt.clone(), detects_pushed_lines: false, ..order.decoder_config };
+    let order = IngestOptions { decoder_config, ..order };
+    let outcome = store(app, order, &bytes, key, request, attempts.last().cloned()).await?;
+    if let Some(attempt) = attempt
+        && outcome.failure.is_none()
+    {
+        attempt.forget();
+    }
+    Ok(joined(outcome, attempts))
+}
+
+/// Whether a row is that of a half-stored request, whose events were chosen by the decisions of this attempt.
+fn can_resume(app: &App, attempt: &Attempt, row: &IdempotencyRow) -> bool {
+    let is_own = app.backend.retries().is_none_or(|retries| retries.current_log() == row.log);
+    is_own && !row.complete && attempt.has_decisions()
+}
+
+/// Stores the events that `row` does not cover.
+async fn store(
+    app: &App,
+    order: IngestOptions,
+    bytes: &[u8],
+    key: Hash,
+    request: Hash,
+    row: Option<IdempotencyRow>,
+) -> Result<Outcome, Failure> {
     if !row.as_ref().is_some_and(|row| row.complete)
         && let Some(transforms) = Transforms::of(&order.decoder_config, order.class)
     {
         let mut intake = Intake::new(order.decoder_config.clone(), order.class, Arc::clone(&app.backend));
-        let whole = TransformedBody::of(app, &transforms, &mut intake, &bytes).await?;
+        let whole = TransformedBody::of(app, &transforms, &mut intake, bytes).await?;
         let mut parts = Parts::new(app, &order, key, whole.hash(request), row)?;
         for records in whole.chunks {
             parts.take(records).await;
         }
-        return Ok(joined(outcome(app, parts.finish().await, &intake.batch, End::Whole), attempts));
+        return Ok(outcome(app, parts.finish().await, &intake.batch, End::Whole));
     }
     let mut parts = Parts::new(app, &order, key, request, row)?;
-    let intake = decode(app, order, &bytes, &mut parts).await;
+    let intake = decode(app, order, bytes, &mut parts).await;
     let submitter = parts.finish().await;
-    Ok(joined(outcome(app, submitter, &intake.batch, End::Whole), attempts))
+    Ok(outcome(app, submitter, &intake.batch, End::Whole))
 }
 
 /// Gives each set of labels a key space of its own. Sites may send the same text under the same key, and their sources'

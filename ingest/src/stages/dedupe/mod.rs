@@ -68,7 +68,7 @@ impl Stage for Dedupe {
         StageOutcome::Keep
     }
 
-    fn remembers(&self) -> bool {
+    fn counts_events(&self) -> bool {
         true
     }
 

@@ -74,7 +74,7 @@ impl Stage for Limit {
         if key::locked(&self.buckets).take(key, event.now, values) { StageOutcome::Keep } else { StageOutcome::Drop }
     }
 
-    fn remembers(&self) -> bool {
+    fn counts_events(&self) -> bool {
         true
     }
 

@@ -12,8 +12,8 @@
 //! - `clock_skew_ms`, how far the event time is ahead of its arrival time, if by more than ten minutes.
 //!
 //! The event time is taken from an embedded Windows or audit record, and from fields such as `published` or
-//! `CreationTime` (Okta, Microsoft 365, Kubernetes, FortiGate, Bitbucket) if the event has no other. A field that a
-//! later stage removes, replaces or masks by name is not unpacked.
+//! `CreationTime` (Okta, Microsoft 365, Kubernetes, FortiGate, Bitbucket) if the event has no other. A time from the
+//! source's `time_field` stays. A field that a later stage removes, replaces or masks by name is not unpacked.
 
 mod audit;
 mod markers;
@@ -64,6 +64,22 @@ pub(crate) struct Normalise {
 }
 
 impl Normalise {
+    fn add_fields_and_time(&self, event: &mut Event<'_>) {
+        let markers = FieldMarkers::of(event.fields);
+        if let Some((name, severity)) = severity(&markers, event.fields) {
+            event.add(name, Value::Str(severity.name()));
+        }
+        if markers.windows_agent || markers.audit_beat || markers.inner(event.fields).is_some() {
+            self.unpack_kept(&markers, event);
+        }
+        if markers.is_windows() {
+            windows::flat(event);
+        }
+        if markers.product_time && event.time_assumed {
+            take_time(event, product_time(event.fields));
+        }
+    }
+
     fn is_kept(&self, name: &str) -> bool {
         self.later.iter().try_fold(name, |name, stage| stage.passes_on(name)).is_some()
     }
@@ -109,24 +125,24 @@ impl Stage for Normalise {
     }
 
     fn apply(&self, event: &mut Event<'_>) -> StageOutcome {
-        let markers = FieldMarkers::of(event.fields);
-        if let Some((name, severity)) = severity(&markers, event.fields) {
-            event.add(name, Value::Str(severity.name()));
-        }
-        if markers.windows_agent || markers.audit_beat || markers.inner(event.fields).is_some() {
-            self.unpack_kept(&markers, event);
-        }
-        if markers.is_windows() {
-            windows::flat(event);
-        }
-        if markers.product_time && event.time_assumed {
-            take_time(event, product_time(event.fields));
-        }
-        let ahead = event.time.0.saturating_sub(event.now.0);
-        if ahead > SKEW_NANOS {
-            event.add("clock_skew_ms", Value::Int(ahead / 1_000_000));
-        }
+        self.add_fields_and_time(event);
+        note_skew(event);
         StageOutcome::Keep
+    }
+
+    fn apply_without_guessing_time(&self, event: &mut Event<'_>) -> StageOutcome {
+        let time = event.time;
+        self.add_fields_and_time(event);
+        event.time = time;
+        note_skew(event);
+        StageOutcome::Keep
+    }
+}
+
+fn note_skew(event: &mut Event<'_>) {
+    let ahead = event.time.0.saturating_sub(event.now.0);
+    if ahead > SKEW_NANOS {
+        event.add("clock_skew_ms", Value::Int(ahead / 1_000_000));
     }
 }
 

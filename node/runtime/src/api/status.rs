@@ -64,12 +64,6 @@ impl LiveNode {
             let unread = source.counts().unread_paths();
             warnings.extend(unread.map(|paths| format!("source `{}`: {paths}", source.spec.name)));
             warnings.extend(vigil_ingest::protocols::wef::machine_warnings(source, crate::base::clock::now()));
-            // Several sources may share a pipeline.
-            for warning in source.decoder_config.pipeline.warnings() {
-                if !warnings.contains(&warning) {
-                    warnings.push(warning);
-                }
-            }
         }
         warnings
     }
