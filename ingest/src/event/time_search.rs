@@ -45,7 +45,7 @@ impl TimeSearch {
             timelike.filter_map(|(name, value)| Some((self.rank(name)?, name, value))).collect();
         candidates.sort_unstable_by_key(|(rank, name, _)| (*rank, *name));
         let (rank, name, (time, time_of_day)) = candidates.into_iter().find_map(|(rank, name, value)| {
-            let read = self.read(value, draft).filter(|(time, _)| is_credible(rank, value, *time, draft))?;
+            let read = self.read(value, draft).filter(|(time, _)| is_credible(rank, name, value, *time, draft))?;
             Some((rank, name, read))
         })?;
         if !self.keeps_fields && matches!(rank, TimeRank::Sure(_)) && name != KEPT_TIME {
@@ -92,12 +92,15 @@ fn may_be_time(value: &Value<'_>) -> bool {
 }
 
 /// The less a name says, the more the value and the event must fit.
-fn is_credible(rank: TimeRank, value: Value<'_>, time: Timestamp, draft: &Draft<'_>) -> bool {
+fn is_credible(rank: TimeRank, name: &str, value: Value<'_>, time: Timestamp, draft: &Draft<'_>) -> bool {
     let number = || value.to_string().parse::<f64>().ok();
     match rank {
         TimeRank::Sure(_) => true,
         _ if is_date(&value) => false,
-        TimeRank::Likely(_) | TimeRank::Enveloped(_) => time >= PLAUSIBLE_FROM || number().is_none(),
+        TimeRank::Likely(_) | TimeRank::Enveloped(_) => {
+            let is_of_subject = may_date_subject(name, value) && is_line_of_application(draft);
+            !is_of_subject && (time >= PLAUSIBLE_FROM || number().is_none())
+        }
         TimeRank::Possible { may_be_duration, .. } => {
             let is_duration = may_be_duration && number().is_some_and(|number| number < 1e12);
             let is_day = number().is_some_and(|number| !time::is_plausible(number as i64));
@@ -105,6 +108,13 @@ fn is_credible(rank: TimeRank, value: Value<'_>, time: Timestamp, draft: &Draft<
             is_plausible && !is_duration && !is_day && !is_line_of_application(draft)
         }
     }
+}
+
+/// Whether a field may say when an order was created or a job began. Python's logger has its own time in `created`.
+fn may_date_subject(name: &str, value: Value<'_>) -> bool {
+    let last = name.rsplit('.').next().unwrap_or(name).as_bytes();
+    let begins = |start: &[u8]| last.get(..start.len()).is_some_and(|front| front.eq_ignore_ascii_case(start));
+    (begins(b"creat") || begins(b"started")) && !matches!((last, value), (b"created", Value::Float(_)))
 }
 
 /// A logger would have given its time a usual name, so any other is part of what the line says.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use vigil_ingest::{DateOrder, Dates, DecoderConfig, Format};
 
-use crate::files::check;
+use crate::files::{check, events};
 use crate::{decode_at, decoder_config};
 
 const NOON: &str = "2026-08-01T12:00:00";
@@ -116,4 +116,33 @@ fn a_time_after_a_date_needs_no_leading_zeros() {
     let log = "20260801-23:1:5:778|Steps|7|a\n20260801-23:1:15:778|Steps|7|b\n20260801-23:11:5:778|Steps|7|c\n";
     let times = ["2026-08-01T23:01:05.778", "2026-08-01T23:01:15.778", "2026-08-01T23:11:05.778"];
     check(Format::Detect, log, &times);
+}
+
+#[test]
+fn the_creation_of_what_a_line_is_about_does_not_backdate_it() {
+    for name in ["created_at", "createdAt", "created", "started_at", "data.created_at"] {
+        let line = format!(r#"{{"level":"info","msg":"order shipped","{name}":"2026-08-01T12:00:00Z"}}"#);
+        assert!(events(Format::Ndjson, &line)[0].starts_with(ARRIVAL), "{name}");
+    }
+    assert!(events(Format::Logfmt, "level=info msg=shipped created_at=2026-08-01T12:00:00Z")[0].starts_with(ARRIVAL));
+    for line in [
+        r#"{"levelname":"INFO","msg":"a record of Python","created":1785585600.25}"#,
+        r#"{"level":"info","msg":"shipped","logTimestamp":"2026-08-01T12:00:00Z"}"#,
+        r#"{"action":"repo.destroy","created_at":"2026-08-01T12:00:00Z"}"#,
+    ] {
+        assert!(events(Format::Ndjson, line)[0].starts_with(NOON), "{line}");
+    }
+}
+
+#[test]
+fn a_configured_time_field_overrides_the_creation_of_a_windows_event() {
+    let event = r#"{"date":"2026-08-01T12:00:00Z","ProviderName":"P","EventID":7036,"Channel":"System",
+        "TimeCreated":"2026-01-02 05:04:05 +0200"}"#;
+    let time_by = |field: Option<&str>| {
+        let config = DecoderConfig { time_field: field.map(str::to_owned), ..DecoderConfig::default() };
+        decode_at(&config, &[event.as_bytes()], crate::NOW).records()[0].time().to_string()
+    };
+    assert_eq!(time_by(Some("date")), "2026-08-01T12:00:00Z");
+    assert_eq!(time_by(None), "2026-01-02T03:04:05Z");
+    assert_eq!(time_by(Some("missing")), "2026-01-02T03:04:05Z");
 }
