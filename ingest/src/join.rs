@@ -3,6 +3,7 @@
 //! Order is preserved and nothing is dropped: a line beyond a limit starts a new event. Empty lines inside an event are
 //! restored from gaps in the line numbers.
 
+use crate::formats::log::openstack;
 use crate::formats::logfmt;
 use crate::limits::JOINED_BYTES_MAX;
 use crate::multiline::{Multiline, Rule};
@@ -117,7 +118,7 @@ impl Joiner {
                 below || !start.is_match(line)
             }
             Rule::Continue(go_on) => go_on.is_match(line),
-            Rule::Layout(layout) => !layout.begins(line),
+            Rule::Layout(layout) => !layout.begins(line) || openstack::continues(&self.text, line),
         }
     }
 

@@ -20,6 +20,7 @@ mod kept;
 mod line_formats;
 mod live;
 mod multiline;
+mod openstack;
 mod ordinary;
 mod protocols;
 mod rejects;

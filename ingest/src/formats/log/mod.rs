@@ -6,6 +6,7 @@
 //! | `level`, `log.level` | the level, normalized and as written |
 //! | `process.name`, `process.pid`, `process.thread.name`, `log.logger`, `log.origin.file.name`, `log.origin.file.line`, `log.origin.function` | header elements, if their form identifies them |
 //! | `log.timestamp` | a second timestamp, as written |
+//! | `request_id` | the context of [OpenStack](openstack), which stays in the message |
 //! | `tags` | header elements of unknown meaning |
 //! | `message` | the rest, with its continuation lines |
 //!
@@ -15,6 +16,7 @@
 mod head;
 mod layout;
 mod marked;
+pub(crate) mod openstack;
 mod words;
 
 use std::borrow::Cow;
@@ -34,6 +36,8 @@ use crate::draft::{Draft, Mismatch};
 use crate::event::MESSAGE;
 use crate::time::prefix::{Clock, DateOrder};
 use crate::{Refusal, Severity, json};
+
+const REQUEST_ID: &str = "request_id";
 
 /// Parses one event, which may span several lines.
 pub(super) struct Log {
@@ -76,6 +80,7 @@ impl LineParser for Log {
             head.level = head.level_in_message;
         }
         let message = take_last_columns(&mut head);
+        let message = openstack::without_headers(text, &message).map_or(message, Cow::Owned);
         let head = Head { message: &message, ..head };
         // Continuation lines are stored only in the message.
         check_length(text.lines().next().unwrap_or_default().len())?;
@@ -112,6 +117,11 @@ impl Log {
             number.map_or(Ok(()), |number| draft.number(name, number))?;
         }
         let message = self.put_tail(head.message, draft)?;
+        if let Some(id) = openstack::request_id(message)
+            && !draft.has(REQUEST_ID)
+        {
+            draft.text(REQUEST_ID, id)?;
+        }
         draft.text(MESSAGE, message)
     }
 
