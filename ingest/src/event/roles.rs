@@ -5,6 +5,8 @@ use vigil_model::{Value, roles};
 
 use super::MESSAGE;
 use crate::draft::Draft;
+use crate::formats::log::level_among_first_words;
+use crate::json::fields_of_json;
 use crate::{DecoderConfig, Format, Refusal, Severity};
 
 /// Number of events from which names are learned.
@@ -53,6 +55,7 @@ pub(super) struct Roles {
     messages: Vec<&'static str>,
     level: Option<String>,
     counted: bool,
+    is_table: bool,
 }
 
 impl Roles {
@@ -62,7 +65,8 @@ impl Roles {
     }
 
     fn new(decoder_config: &DecoderConfig) -> Roles {
-        Roles { has_message_field: decoder_config.message_field.is_some(), ..Roles::default() }
+        let has_message_field = decoder_config.message_field.is_some();
+        Roles { has_message_field, is_table: decoder_config.format == Format::Csv, ..Roles::default() }
     }
 
     /// Returns `Some` for formats with sender-defined field names. A request in the manner of VictoriaLogs gets its
@@ -102,7 +106,7 @@ impl Roles {
             draft.number("log.level", number)?;
             draft.text("level", level.name())?;
         }
-        Ok(())
+        if self.is_table { read_exported_line(draft) } else { Ok(()) }
     }
 
     #[cold]
@@ -122,6 +126,33 @@ impl Roles {
         }
         self.counted |= draft.has(COUNTED_BY) && matches!(draft.fields.value("level"), Some(Value::Int(0..=4)));
     }
+}
+
+/// Adds the trace id, message and level of a row that has the columns `TraceID` and `Log`. The columns stay.
+fn read_exported_line(draft: &mut Draft<'_>) -> Result<(), Refusal> {
+    let has = |draft: &Draft<'_>, names: &[&str]| names.iter().any(|name| draft.has(name));
+    if let Some(id) = draft.fields.value("TraceID").map(|id| id.to_string())
+        && !has(draft, &roles::TRACE_ID)
+    {
+        draft.text("trace_id", &id)?;
+    }
+    let Some(Value::Str(cell)) = draft.fields.value("Log") else { return Ok(()) };
+    if has(draft, &roles::MESSAGE) || has(draft, &roles::RARER_MESSAGES) {
+        return Ok(());
+    }
+    // The line of a container may still be in Docker's envelope.
+    let envelope = cell.starts_with("{\"log\":").then(|| fields_of_json(cell));
+    let line = match &envelope {
+        Some(Ok(fields)) => fields.get("log").and_then(|line| line.as_str()).unwrap_or(cell),
+        Some(Err(_)) | None => cell,
+    };
+    let line = line.trim_ascii_end().to_owned();
+    if let Some(level) = level_among_first_words(&line)
+        && !has(draft, &roles::LEVEL)
+    {
+        draft.text("level", level.name())?;
+    }
+    draft.text(MESSAGE, &line)
 }
 
 fn severity(value: Value<'_>) -> Option<Severity> {

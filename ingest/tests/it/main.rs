@@ -28,6 +28,7 @@ mod round_trip;
 mod scrub;
 mod settings;
 mod syslog;
+mod tables;
 mod traits;
 mod windows_xml;
 

@@ -24,7 +24,11 @@ pub(super) struct Cell<'t> {
 pub(super) fn cells(row: &str, separator: u8) -> Vec<Cell<'_>> {
     let mut cells = Vec::new();
     let mut rest = Some(row);
-    while let Some(text) = rest {
+    while let Some(mut text) = rest {
+        if separator == b' ' {
+            // Any number of spaces is one separator.
+            text = text.trim_ascii();
+        }
         if cells.len() == TABLE_COLUMNS_MAX {
             cells.push(Cell { text: text.into(), quoted: false });
             break;

@@ -1,14 +1,14 @@
 //! Infers the layout of a table from its first rows.
 //!
-//! Cells are separated by commas, semicolons, tabs or bars. Titles above the header row, `sep=;` and `#TYPE` are
-//! no rows, and PostgreSQL's `csvlog` is recognised without a header. The time comes from `_time`, else the configured
-//! field, else the first timestamp column, or a date column with a time-of-day column. A totals row gets the arrival
-//! time.
+//! Cells are separated by commas, semicolons, tabs or bars, or by spaces if the first row names a time column. Titles
+//! above the header row, `sep=;` and `#TYPE` are no rows, and PostgreSQL's `csvlog` is recognised without a header. The
+//! time comes from `_time`, else the configured field, else the first timestamp column, or a date column with a
+//! time-of-day column. A totals row gets the arrival time.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use vigil_model::{Timestamp, Value};
+use vigil_model::{Timestamp, Value, roles};
 
 use super::cells::{Cell, cells, grouped_with_point, local_number, number_with_comma, scientific, typed};
 use super::serial;
@@ -171,7 +171,9 @@ impl Layout {
 
     /// Whether a row on its own looks like the header of a table with a time column.
     pub(crate) fn is_header(row: &str) -> bool {
-        let names = cells(row, separator(&[row]));
+        // Other words between spaces are rather a sentence, which must not wait for a second line.
+        let has_spaces = row.get(.."date time ".len()).is_some_and(|start| start.eq_ignore_ascii_case("date time "));
+        let names = cells(row, if has_spaces { b' ' } else { separator(&[row]) });
         let is_name = |cell: &Cell<'_>| cell.text.starts_with(char::is_alphabetic) && !cell.text.contains(['=', ':']);
         let is_prose = row.contains(", ") || row.contains("; ");
         !is_prose
@@ -190,12 +192,14 @@ impl Layout {
             |name: &String| name.starts_with(|first: char| first.is_alphabetic() || first == '_') && name.len() < 64;
         let fits = |row: &&&str| cells(row, layout.separator).len() == layout.columns.len();
         let below = &rows[first.min(rows.len())..];
+        let fitting = below.iter().filter(fits).count();
         layout.columns.len() > 2
             && layout.columns.iter().all(is_name)
             && !layout.columns.iter().any(|name| name.contains(['=', ':', '[']))
             && !layout.time.is_empty()
             && layout.named
-            && 5 * below.iter().filter(fits).count() >= 4 * below.len().max(1)
+            && 5 * fitting >= 4 * below.len().max(1)
+            && (layout.separator != b' ' || fitting == below.len())
     }
 }
 
@@ -218,6 +222,11 @@ pub(super) fn separator(rows: &[&str]) -> u8 {
     if let Some(declared) = declared_separator(rows) {
         return declared;
     }
+    if let [header, first, ..] = rows
+        && are_separated_by_spaces(header, first)
+    {
+        return b' ';
+    }
     let cells_of = |separator: &u8| {
         let split: Vec<Vec<Cell<'_>>> = rows.iter().map(|row| cells(row, *separator)).collect();
         let width = width(&split);
@@ -226,6 +235,24 @@ pub(super) fn separator(rows: &[&str]) -> u8 {
     // On a tie, prefer the first.
     let best = SEPARATORS.iter().rev().max_by_key(|separator| cells_of(separator)).copied();
     best.filter(|best| cells_of(best) > 0).unwrap_or(b',')
+}
+
+/// Whether a line names the columns of the next one. Any sentence has spaces, so times must stand below their names.
+/// Only these two lines count, so that detection and parsing agree although they sample different numbers of rows.
+fn are_separated_by_spaces(header: &str, first: &str) -> bool {
+    let (names, values) = (cells(header, b' '), cells(first, b' '));
+    let is_name =
+        |name: &Cell<'_>| name.text.chars().all(|letter| letter.is_alphanumeric() || "_-.()".contains(letter));
+    // A message has spaces of its own.
+    let is_message = |name: &Cell<'_>| roles::MESSAGE.iter().any(|known| name.text.eq_ignore_ascii_case(known));
+    if names.len() < 3 || names.len() != values.len() || !names.iter().all(is_name) || names.iter().any(is_message) {
+        return false;
+    }
+    let times = names.iter().zip(&values).filter(|(name, _)| serial::is_time_name(&name.text));
+    let mut times = times.map(|(_, value)| &value.text);
+    let has_time_of_day = times.clone().any(|time| time.contains(':'));
+    let has_date = times.clone().any(|time| !time.contains(':') || time.contains('T'));
+    has_time_of_day && has_date && times.all(|time| time.starts_with(|first: char| first.is_ascii_digit()))
 }
 
 /// Returns the typical number of cells per row.
