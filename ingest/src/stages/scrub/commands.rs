@@ -203,6 +203,10 @@ fn is_nested(word: &[u8]) -> bool {
 fn next_word(text: &[u8], from: usize) -> Option<(Range<usize>, usize)> {
     let gap = |from: usize| run_end(text, from, usize::MAX, |byte| matches!(byte, b' ' | b'\t' | b',' | 0));
     let mut start = gap(from);
+    // Python may print the arguments as a tuple after the program.
+    if start > from && has_at(text, start, "('-") {
+        start += 1;
+    }
     if has_at(text, start, "\\\n") {
         start = gap(start + 2);
     }

@@ -47,6 +47,22 @@ fn the_name_of_a_secret_of_kubernetes_stays_in_a_metric() {
 }
 
 #[test]
+fn a_label_that_names_a_kind_of_key_or_an_operation_stays() {
+    let series = |label: &str| format!(r#"{{"__name__":"requests_total","{label}":"$"}}"#);
+    for (label, value) in
+        [("token", "refresh"), ("credential", "deploy-key"), ("api_key", "READ_ONLY"), ("operation", "token:renew")]
+    {
+        assert!(survives(&series(label), value), "{label}");
+        assert!(!survives(&series(label).replace("__name__", "name"), value), "{label} is no label");
+    }
+    for value in ["my-secret-token", "correct-horse", "deploy-key-7", "refresh-Zq8fKd93LmPx", "password", "secret"] {
+        assert!(!survives(&series("token"), value), "{value}");
+    }
+    assert!(!survives(&series("password"), "deploy-key"));
+    assert!(!survives(&series("query"), "password=deploy"));
+}
+
+#[test]
 fn the_cookie_of_a_flow_is_a_number() {
     let lines = "OFPFlowMod(command=3,cookie=0x9d3f61c07be24a15L,cookie_mask=0)
         OFPFlowStats(byte_count=0,cookie=11330882356478822933L,duration_sec=7)

@@ -170,6 +170,7 @@ fn a_value_is_masked_if_an_earlier_argument_names_a_secret() {
         iscsiadm -m node --name=node.session.auth.password_in --value=«tulip2031»
         run ('iscsiadm', '-m', 'node', '-T', u'iqn.a:b', '-n', 'node.session.auth.password', '-v', u'«tulip2031»'), 1
         iscsiadm -n node.session.auth.password -v «tulip2031» -n node.session.auth.username -v ann2031
+        iscsiadm ('--op', 'update', '-n', 'node.session.auth.password', '-v', u'«tulip2031»'): stdout= stderr=
         iscsiadm -m node --op update -n node.startup -v automatic
         run [u'redis-cli', u'-a', u'«tulip2031»']";
     super::assert_masks(usual(), lines);

@@ -9,6 +9,7 @@ use vigil_model::RecordBuilder;
 use super::edit::{Edit, text};
 use super::value::Sequence;
 use super::{Edits, audit};
+use crate::stages::scrub::bytes::is_one_of;
 use crate::stages::scrub::finding::{Cut, Kind};
 use crate::stages::scrub::judge::{ValueContext, is_secret};
 use crate::stages::scrub::names::{NameClass, is_label, is_labelled_by, is_value_key, last_word};
@@ -18,6 +19,16 @@ use crate::stages::scrub::{aws, card, private_key};
 /// The longest word in the name of a Kubernetes object, and the longest generated suffix.
 const WORD_BYTES_MAX: usize = 20;
 const SUFFIX_BYTES_MAX: usize = 10;
+
+/// What is done with a key, or what it is for. `admin`, `test` and the like are left out, since they are weak secrets.
+#[rustfmt::skip]
+const KEY_PURPOSES: &[&str] = &[
+    "access", "create", "decrypt", "delete", "deploy", "encrypt", "encryption", "exchange", "get", "id", "input",
+    "issue", "list", "lookup", "output", "primary", "read", "refresh", "renew", "revoke", "rotate", "secondary",
+    "session", "sign", "signing", "update", "validate", "verify", "write",
+];
+/// The other words of such a name.
+const KEY_NOUNS: &[&str] = &["api", "cookie", "credential", "key", "keys", "only", "secret", "token", "tokens"];
 
 /// What a field reveals about its siblings.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -96,9 +107,17 @@ impl Scrubber {
         }
     }
 
-    /// In metrics about Kubernetes, `secret` is the name of an object. Only its shape can make it a secret.
+    /// Keeps the labels of a metric that only name a secret: an object of Kubernetes, a kind of key or an operation.
     pub(super) fn spare_names_of_secrets(&self, fields: &RecordBuilder, edits: &mut Edits) {
         let Some(metric) = fields.get("__name__").and_then(|name| name.as_str()) else { return };
+        edits.retain(|n, edit| {
+            let (Edit::Cuts(cuts), Some(name), Some(value)) = (edit, fields.names().nth(*n), fields.nth_text(*n))
+            else {
+                return true;
+            };
+            let is_always_secret = self.names.adds(name) || self.names.classify(name) == NameClass::Password;
+            is_always_secret || cuts.iter().any(|cut| cut.kind != Kind::Named) || !names_key_or_operation(value)
+        });
         if !metric.starts_with("kube_") && !fields.contains("namespace") {
             return;
         }
@@ -125,6 +144,13 @@ impl Scrubber {
             edits.extend(edit.map(|edit| (n, edit)));
         }
     }
+}
+
+/// A name that somebody has chosen looks like a passphrase, so only known words count.
+fn names_key_or_operation(value: &[u8]) -> bool {
+    let words = || value.split(|byte| b"-_:".contains(byte));
+    words().any(|word| is_one_of(word, KEY_PURPOSES))
+        && words().all(|word| is_one_of(word, KEY_PURPOSES) || is_one_of(word, KEY_NOUNS))
 }
 
 /// Digits that one field declares to be an id are no card number in the text of another, unless that speaks of cards.
