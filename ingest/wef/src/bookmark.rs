@@ -88,9 +88,9 @@ impl Positions {
         gaps
     }
 
-    /// Windows ignores the case of a channel's name.
-    pub(crate) fn has(&self, channel: &str) -> bool {
-        self.0.keys().any(|known| known.eq_ignore_ascii_case(channel))
+    /// Returns the number of a channel's last record. Windows ignores the case of its name.
+    pub(crate) fn record(&self, channel: &str) -> Option<u64> {
+        self.0.iter().find(|(known, _)| known.eq_ignore_ascii_case(channel)).map(|(_, record)| *record)
     }
 }
 

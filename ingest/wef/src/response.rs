@@ -106,7 +106,7 @@ impl Offer<'_> {
     /// A machine subscribes anew when this changes, so it covers everything except the bookmark.
     fn version(&self, settings: &Settings, origin: Origin<'_>) -> String {
         let Subscription { name, query, .. } = self.subscription;
-        let Settings { heartbeat, delay, messages, from_end, subscriptions: _ } = settings;
+        let Settings { heartbeat, delay, messages, from_end, subscriptions: _, optional_channels: _ } = settings;
         let options = format!("{} {} {messages} {from_end}", heartbeat.as_secs(), delay.as_secs());
         guid(&["version", name, query, &options, origin.authority, origin.issuer])
     }

@@ -23,6 +23,8 @@ pub struct Settings {
     pub messages: bool,
     /// Whether a new machine skips the events that it already has.
     pub from_end: bool,
+    /// The channels that a machine may lack without a warning.
+    pub optional_channels: Vec<String>,
 }
 
 /// A selection of events, in which each machine has its own position.
@@ -46,6 +48,7 @@ impl Default for Settings {
             delay: Duration::from_secs(10),
             messages: false,
             from_end: false,
+            optional_channels: Vec::new(),
         }
     }
 }
@@ -60,7 +63,16 @@ impl Settings {
             delay: interval("delay", options).unwrap_or(usual.delay),
             messages: options.flag("messages", usual.messages),
             from_end,
+            optional_channels: options
+                .texts("optional_channels")
+                .into_iter()
+                .map(|(_, name)| name.to_owned())
+                .collect(),
         }
+    }
+
+    pub(crate) fn is_optional(&self, channel: &str) -> bool {
+        self.optional_channels.iter().any(|optional| optional.eq_ignore_ascii_case(channel))
     }
 
     /// Returns a warning for each subscription with an expression that Windows is likely to refuse.

@@ -82,7 +82,7 @@ impl Exchange<'_> {
             Message::SubscriptionEnd(ending) => {
                 self.job.counts().roster().end(&self.machine.key, subscription, ending, now)
             }
-            _ => self.job.counts().roster().hear(&self.machine.key, subscription, &coverage, now),
+            _ => self.job.counts().roster().hear(&self.machine.key, subscription, positions.as_ref(), now),
         }
         let mut notices = Vec::new();
         if let (Some(positions), Some(earlier)) = (positions, self.positions(&earlier)) {

@@ -1,8 +1,8 @@
 //! Compares what each machine was offered with what it sends.
 //!
 //! A machine leaves out a channel that it lacks or may not read, and a subscription whose query it refuses. It reports
-//! neither, so the node infers both: from bookmarks that lack the channel, and from a subscription without heartbeats.
-//! Nothing is stored, because the next messages of a machine say it all again.
+//! neither, so the node infers both: from bookmarks that lack the channel or stand still, and from a subscription
+//! without heartbeats. Nothing is stored, because the next messages of a machine say it all again.
 
 #[cfg(test)]
 mod tests;
@@ -14,6 +14,11 @@ use vigil_model::Timestamp;
 
 use crate::limits::{MACHINES_MAX, REASON_CHARS_MAX};
 use crate::{Effect, Ending, Positions, Subscription};
+
+/// The channel that a forwarder may not read by default, and that the rules about logons need.
+const SECURITY: &str = "Security";
+/// Twice the longest `heartbeat`. For the rest of a longer pause, the machine was not running.
+const AWAKE_PAUSE_MS_MAX: i64 = 60 * 60 * 1_000;
 
 /// The machines of one source.
 #[derive(Debug, Default)]
@@ -39,7 +44,7 @@ struct Machine {
 #[derive(Debug)]
 enum State {
     Offered { since: Timestamp },
-    Sending { sent: Vec<String>, missing: Vec<String>, silence: Option<Silence> },
+    Sending { sent: Vec<String>, missing: Vec<String>, silence: Option<Silence>, security: Option<Standstill> },
     Failed { reason: String },
 }
 
@@ -49,6 +54,15 @@ struct Silence {
     since: Timestamp,
     /// The longest time between two of these contacts, in milliseconds. The machine may have been asleep.
     longest_pause: i64,
+}
+
+/// The time for which a bookmark has had the same record of a channel.
+#[derive(Debug)]
+struct Standstill {
+    record: u64,
+    last_seen: Timestamp,
+    /// Without the time in which the machine was switched off.
+    awake_ms: i64,
 }
 
 /// The channels of a subscription, as one machine serves them.
@@ -72,7 +86,7 @@ impl Subscription {
             }
         }
         let Some(positions) = positions else { return Coverage { offered, ..Coverage::default() } };
-        let (sent, missing) = offered.iter().cloned().partition(|channel| positions.has(channel));
+        let (sent, missing) = offered.iter().cloned().partition(|channel| positions.record(channel).is_some());
         Coverage { offered, sent, missing }
     }
 }
@@ -88,10 +102,25 @@ impl Roster {
     }
 
     /// Records a batch or a heartbeat.
-    pub fn hear(&mut self, key: &MachineKey, subscription: &Subscription, coverage: &Coverage, now: Timestamp) {
-        let Coverage { sent, missing, .. } = coverage;
-        let state = State::Sending { sent: sent.clone(), missing: missing.clone(), silence: None };
-        self.contact(key, now).states.insert(subscription.name.clone(), state);
+    pub fn hear(
+        &mut self,
+        key: &MachineKey,
+        subscription: &Subscription,
+        positions: Option<&Positions>,
+        now: Timestamp,
+    ) {
+        let Coverage { sent, missing, .. } = subscription.coverage(positions);
+        let states = &mut self.contact(key, now).states;
+        let security = positions.and_then(|positions| positions.record(SECURITY)).map(|record| {
+            let awake_ms = match states.get(&subscription.name) {
+                Some(State::Sending { security: Some(earlier), .. }) if earlier.record == record => {
+                    earlier.awake_ms + (now.millis() - earlier.last_seen.millis()).clamp(0, AWAKE_PAUSE_MS_MAX)
+                }
+                _ => 0,
+            };
+            Standstill { record, last_seen: now, awake_ms }
+        });
+        states.insert(subscription.name.clone(), State::Sending { sent, missing, silence: None, security });
     }
 
     /// Records the end of a subscription.

@@ -33,10 +33,14 @@ impl Scene {
     }
 
     fn hear(&mut self, machine: &str, subscription: usize, channels: &[&str]) {
-        let bookmark = channels.iter().map(|name| format!("<Bookmark Channel='{name}' RecordId='1'/>")).collect();
+        self.hear_record(machine, subscription, channels, 1);
+    }
+
+    fn hear_record(&mut self, machine: &str, subscription: usize, channels: &[&str], record: u64) {
+        let bookmark =
+            channels.iter().map(|name| format!("<Bookmark Channel='{name}' RecordId='{record}'/>")).collect();
         let subscription = &self.settings.subscriptions[subscription];
-        let coverage = subscription.coverage(Some(&Bookmark(bookmark).positions().unwrap()));
-        self.roster.hear(&key(machine), subscription, &coverage, self.now);
+        self.roster.hear(&key(machine), subscription, Some(&Bookmark(bookmark).positions().unwrap()), self.now);
     }
 
     fn end(&mut self, machine: &str, ending: &Ending) {
@@ -65,6 +69,34 @@ fn a_channel_is_reported_until_it_is_in_the_bookmark() {
     assert_eq!(scene.warnings()[0], "`0`: no event of Security has come from b");
     scene.pass(24 * 60);
     assert!(scene.warnings().is_empty(), "the machines may be gone");
+}
+
+#[test]
+fn security_is_reported_if_it_stands_still_while_its_machine_runs() {
+    let mut scene = Scene::new(&[(&["Setup", "Security"], "*"), (&["Security"], "*[rare]")]);
+    let beat_after = |scene: &mut Scene, minutes, record| {
+        scene.pass(minutes);
+        scene.hear_record("a", 0, &["Setup", "Security"], record);
+        scene.hear("a", 1, &["Security"]);
+    };
+    beat_after(&mut scene, 0, 7);
+    beat_after(&mut scene, 3 * 24 * 60, 7);
+    assert!(scene.warnings().is_empty(), "it was switched off");
+    (0..11 * 12).for_each(|_| beat_after(&mut scene, 5, 7));
+    assert_eq!(scene.warnings(), ["`0`: Security has stopped on a"]);
+    beat_after(&mut scene, 5, 8);
+    assert!(scene.warnings().is_empty());
+}
+
+#[test]
+fn an_optional_channel_may_be_missing() {
+    let mut scene = Scene::new(&[(&["Setup", "Sysmon"], "*"), (&["Sysmon"], "*")]);
+    scene.offer("a");
+    scene.pass(60);
+    scene.hear("a", 0, &[]);
+    assert_eq!(scene.warnings().len(), 3);
+    scene.settings.optional_channels.push("sysmon".to_owned());
+    assert_eq!(scene.warnings(), ["`0`: no event of Setup has come from a"]);
 }
 
 #[test]
