@@ -63,7 +63,8 @@ pub(crate) async fn ingest(
         attempt.forget();
     }
     // How the lines of a container are read depends on the clock, and a retry must yield the same events.
-    let decoder_config = DecoderConfig { attempt: attempt.clone(), detects_pushed_lines: false, ..order.decoder_config };
+    let decoder_config =
+        DecoderConfig { attempt: attempt.clone(), detects_pushed_lines: false, ..order.decoder_config };
     let order = IngestOptions { decoder_config, ..order };
     let outcome = store(app, order, &bytes, key, request, attempts.last().cloned()).await?;
     if let Some(attempt) = attempt
