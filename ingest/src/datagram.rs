@@ -40,7 +40,8 @@ impl Datagrams {
             return write(writer, self.decoder_config.format, datagram, now, out);
         }
         let format = decide(datagram, &self.decoder_config, now);
-        let decoder_config = DecoderConfig { format, ..self.decoder_config.clone() };
+        // A datagram alone is too little to detect the format of an enclosed line from.
+        let decoder_config = DecoderConfig { format, detects_pushed_lines: false, ..self.decoder_config.clone() };
         if is_text(format) {
             return write(&mut Writer::new(decoder_config), format, datagram, now, out);
         }

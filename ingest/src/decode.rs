@@ -109,7 +109,8 @@ impl Decoder {
         let same = self.configured == (decoder_config.format, decoder_config.octets) && self.encoding == encoding;
         if same {
             self.writer.follow(decoder_config);
-            self.writer.read_enclosed_lines(Sender::Runtime);
+            let sender = if self.configured.0 == Format::Syslog { Sender::Syslog } else { Sender::Runtime };
+            self.writer.read_enclosed_lines(sender);
         }
         same
     }

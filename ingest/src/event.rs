@@ -101,6 +101,8 @@ pub(crate) struct EventWriter {
     previous: Option<(Timestamp, Timestamp)>,
     /// Set if the messages of events are lines that have yet to be read.
     pushed: Option<Box<Pushed>>,
+    /// The fields that the current event has from its line, if its client is not to get them back.
+    gains: RecordBuilder,
     /// What became of the events that had to wait.
     outcomes: Vec<Result<WriteOutcome, Refusal>>,
     /// Set if its events are parts of others, and are not stored.
@@ -166,6 +168,7 @@ impl EventWriter {
             mismatched: false,
             previous: None,
             pushed: None,
+            gains: RecordBuilder::new(),
             outcomes: Vec::new(),
             collected: None,
         }
@@ -447,7 +450,9 @@ impl EventWriter {
         let mut event = Event { fields: &mut self.fields.builder, time, time_assumed, now };
         let outcome = match &mut self.explain {
             None if out.class() == Class::Traces => self.decoder_config.pipeline.run_span(&mut event),
-            None => self.decoder_config.pipeline.run(&mut event, &self.decoder_config, &mut self.harmless),
+            None => {
+                self.decoder_config.pipeline.run(&mut event, &self.decoder_config, &mut self.gains, &mut self.harmless)
+            }
             Some(explain) => {
                 explain(Shown::Parsed { format: self.decoder_config.format.name(), line: self.number }, &event);
                 let mut shown = |stage, event: &Event<'_>, outcome| explain(Shown::Stage(stage, outcome), event);
@@ -463,6 +468,9 @@ impl EventWriter {
             _ => {
                 if let Some(originals) = originals {
                     originals.follow_stages(&mut self.fields);
+                }
+                if !self.gains.is_empty() {
+                    labels::hide_gains(&mut self.fields.builder, &self.gains);
                 }
                 self.put(outcome, time, assumed, now, out)
             }

@@ -9,14 +9,12 @@
 //!
 //! Stages see an oversized event whole. It is truncated after the last stage, so secrets are found first.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use vigil_model::tree::{Content, Fault, Node};
 use vigil_model::{Hash, RecordBuilder, Timestamp, Value};
-use vigil_query::stream::{STREAM_FIELDS, Stream};
 
 use crate::attempt::{Attempt, Pass, Unfinished};
 use crate::event::MESSAGE;
@@ -133,12 +131,13 @@ impl Pipeline {
         remembers.then(|| Arc::new(self.unfinished.attempt([key, request])))
     }
 
-    /// Runs an event through the stages. `harmless` holds what each scrubbing stage of this pipeline knows from the
-    /// input's earlier events.
+    /// Runs an event through the stages. `gains` are the fields that its client will not get back. `harmless` holds
+    /// what each scrubbing stage of this pipeline knows from the input's earlier events.
     pub(crate) fn run(
         &self,
         event: &mut Event<'_>,
         config: &DecoderConfig,
+        gains: &mut RecordBuilder,
         harmless: &mut Vec<Harmless>,
     ) -> StageOutcome {
         harmless.resize_with(self.steps.len(), Harmless::default);
@@ -147,7 +146,7 @@ impl Pipeline {
             for (step, harmless) in steps.filter(|(step, _)| pass == Pass::First || !step.stage.counts_events()) {
                 if let Some(scrubber) = step.stage.scrubber() {
                     scrubber.next_event(event.fields, harmless);
-                } else if step.apply(event, config) == StageOutcome::Drop && pass != Pass::Kept {
+                } else if step.apply_with_gains(event, config, gains) == StageOutcome::Drop && pass != Pass::Kept {
                     step.dropped.fetch_add(1, Ordering::Relaxed);
                     return StageOutcome::Drop;
                 }
@@ -195,6 +194,15 @@ impl Pipeline {
         for step in self.steps.iter().filter(|step| step.stage.scrubs()) {
             step.stage.apply(event);
         }
+    }
+
+    /// Whether a scrubbing pattern from the settings, such as `account=\d+`, matches in a line but not in its fields.
+    pub(crate) fn masks_only_line(&self, line: &str, fields: &RecordBuilder) -> bool {
+        self.steps.iter().filter_map(|step| step.stage.scrubber()).any(|scrubber| {
+            let texts = (0..fields.len()).filter_map(|n| fields.nth_text(n));
+            let in_line = scrubber.custom_matches(line.as_bytes());
+            in_line > 0 && texts.map(|text| scrubber.custom_matches(text)).sum::<usize>() < in_line
+        })
     }
 
     /// Scrubs a text as if it were the message of an event.
@@ -283,21 +291,35 @@ impl Step {
         Step { name, stage, item: None, dropped: AtomicU64::new(0) }
     }
 
-    /// Applies the stage. The client of a stream sees what a configured stage adds, unlike the fields of its line and
-    /// what `normalise` derives from them.
     fn apply(&self, event: &mut Event<'_>, config: &DecoderConfig) -> StageOutcome {
-        let shows_additions = self.name != "normalise" && Stream::of(event.text(STREAM_FIELDS)).has_gained_fields();
-        let before = shows_additions.then(|| BTreeSet::from_iter(event.fields.names().map(<[u8]>::to_vec)));
-        let outcome = if config.time_field.is_some() && !event.time_assumed {
+        if config.time_field.is_some() && !event.time_assumed {
             self.stage.apply_without_guessing_time(event)
         } else {
             self.stage.apply(event)
-        };
-        let Some(before) = before else { return outcome };
-        let added = event.fields.iter().map(|(name, _)| name).filter(|name| !before.contains(name.as_bytes()));
-        if let Some(listed) = Stream::of(event.text(STREAM_FIELDS)).showing(added) {
-            event.fields.remove(STREAM_FIELDS);
-            event.fields.push(STREAM_FIELDS, Value::Str(&listed));
+        }
+    }
+
+    /// Applies the stage to an event that has gained fields from its line. What `normalise` derives is a gain too, and
+    /// what a configured stage overwrites no longer is.
+    fn apply_with_gains(
+        &self,
+        event: &mut Event<'_>,
+        config: &DecoderConfig,
+        gains: &mut RecordBuilder,
+    ) -> StageOutcome {
+        if gains.is_empty() {
+            return self.apply(event, config);
+        }
+        let is_normalise = self.name == "normalise";
+        let mut before = RecordBuilder::new();
+        event.fields.iter().for_each(|(name, value)| before.push(name, value));
+        let outcome = self.apply(event, config);
+        for (name, value) in event.fields.iter() {
+            match before.get(name) {
+                None if is_normalise => gains.push(name, value),
+                earlier if !is_normalise && earlier != Some(value) => _ = gains.remove(name),
+                _ => {}
+            }
         }
         outcome
     }

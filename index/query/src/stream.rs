@@ -68,19 +68,13 @@ impl<'a> Stream<'a> {
         self.shown().and_then(|shown| Stream::of(Some(&text)).showing(shown)).unwrap_or(text)
     }
 
-    /// Returns the value of [`STREAM_FIELDS`] that hides every field but the labels, these, and those that are listed
-    /// already. Returns `None` if the event has no stream, or a name cannot be listed.
+    /// Returns the value of [`STREAM_FIELDS`] that hides every field but the labels and these. Returns `None` if the
+    /// event has no stream, or a name cannot be listed.
     pub fn showing<'n>(self, fields: impl Iterator<Item = &'n str>) -> Option<String> {
-        let text = self.0?;
+        let text = self.0.filter(|text| !text.contains('|'))?;
         let head = text.strip_suffix(PARSED).unwrap_or(text);
         let mut listed = String::with_capacity(text.len() + 64);
-        listed.push_str(head);
-        if !self.has_gained_fields() {
-            if head.contains('|') {
-                return None;
-            }
-            listed.extend([ONLY, "|"]);
-        }
+        listed.extend([head, ONLY, "|"]);
         for name in fields.filter(|name| !matches!(*name, STREAM_FIELDS | SOURCE) && !self.has_label(name)) {
             if name.contains([',', ';', '|']) {
                 return None;
@@ -201,9 +195,8 @@ mod tests {
     fn only_what_was_sent_is_shown_beside_gained_fields() {
         for parsed in [false, true] {
             let open = stream_fields(["app"], Sent { source: false, parsed });
-            let closed = Stream::of(Some(&open)).showing(["app", "source_type"].into_iter()).unwrap();
-            let extended = Stream::of(Some(&closed)).showing(["city"].into_iter()).unwrap();
-            let text = Stream::of(Some(&extended)).with_labels(["env"].into_iter());
+            let closed = Stream::of(Some(&open)).showing(["app", "source_type", "city"].into_iter()).unwrap();
+            let text = Stream::of(Some(&closed)).with_labels(["env"].into_iter());
             let stream = Stream::of(Some(&text));
             assert_eq!((Vec::from_iter(stream.labels()), stream.has_raw_line()), (vec!["app", "env"], !parsed));
             assert!(["user", "only", SOURCE].into_iter().all(|field| stream.hides(field)), "{text}");

@@ -1,6 +1,6 @@
 //! Adds the name and the labels of its source to an event.
 
-use vigil_model::{Reader, Value};
+use vigil_model::{Reader, RecordBuilder, Value};
 use vigil_query::stream::{STREAM_FIELDS, Stream};
 
 use super::{EventWriter, SOURCE};
@@ -89,8 +89,6 @@ impl EventWriter {
         let stream = stream_of(&self.fields);
         if stream.is_pushed() && stream.has_label(SOURCE) {
             add_stream_labels(&mut self.fields, [moved.as_str()].into_iter());
-        } else if stream.has_gained_fields() {
-            show_in_stream(&mut self.fields, [moved.as_str()].into_iter());
         }
     }
 }
@@ -99,11 +97,16 @@ fn stream_of(fields: &Fields) -> Stream<'_> {
     Stream::of(fields.value(STREAM_FIELDS).and_then(|value| value.as_str()))
 }
 
-/// Lets the client of a stream see these fields, and none that is not listed.
-pub(super) fn show_in_stream<'n>(fields: &mut Fields, names: impl Iterator<Item = &'n str>) {
-    if let Some(listed) = stream_of(fields).showing(names) {
-        fields.forget(STREAM_FIELDS);
-        fields.builder.push(STREAM_FIELDS, Value::Str(&listed));
+/// Hides from the client of a stream the fields that its event has gained, by listing the others. If these cannot be
+/// listed, the event gains nothing.
+pub(super) fn hide_gains(fields: &mut RecordBuilder, gains: &RecordBuilder) {
+    let stream = Stream::of(fields.get(STREAM_FIELDS).and_then(|value| value.as_str()));
+    if !stream.is_pushed() {
+        return;
+    }
+    match stream.showing(fields.iter().map(|(name, _)| name).filter(|name| !gains.contains(name))) {
+        Some(listed) => fields.set(STREAM_FIELDS, Value::Str(&listed)),
+        None => fields.retain(|name| !gains.contains(name)),
     }
 }
 

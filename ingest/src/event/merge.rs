@@ -9,7 +9,6 @@ use vigil_model::limits::RECORD_BYTES_MAX;
 use vigil_model::{Timestamp, Value, roles};
 use vigil_query::stream::STREAM_FIELDS;
 
-use super::labels::show_in_stream;
 use super::{EventWriter, MESSAGE, SOURCE};
 use crate::draft::{Draft, extracted_name};
 use crate::fields::Assumed;
@@ -168,11 +167,16 @@ impl EventWriter {
         let field_of_line = line.as_ref().map(|line| line.field);
         self.fill(&sender, line, read.as_ref(), now).map_err(|refusal| self.refused(refusal, b"", now))?;
         if message == Message::Line && read.is_some() {
-            show_in_stream(&mut self.fields, sender.fields.iter().map(|(name, _)| name).chain(field_of_line));
+            let is_sent = |name: &str| sender.fields.contains(name) || Some(name) == field_of_line;
+            let held = self.fields.watch.held();
+            let gained = self.fields.builder.iter().chain(held).filter(|(name, _)| !is_sent(name));
+            gained.for_each(|(name, value)| self.gains.push(name, value));
         }
         let time_of_line = read.and_then(|read| read.time);
         let time = if sender.assumed.time { time_of_line.or(sender.time) } else { sender.time.or(time_of_line) };
-        self.finish_pushed(time, now, out)
+        let outcome = self.finish_pushed(time, now, out);
+        self.gains.clear();
+        outcome
     }
 
     /// Whether a line stays the message although it was read.
@@ -235,8 +239,9 @@ impl EventWriter {
         {
             self.fields.add(SYSLOG_PROGRAM, program)?;
         }
-        // A request may name a field of the line as a label.
-        let Some(options) = &self.decoder_config.request_options else { return Ok(()) };
+        // A request may name a field of the line as a label, unless it expects its streams back.
+        let options = self.decoder_config.request_options.as_ref().filter(|_| self.replaces_pushed_lines());
+        let Some(options) = options else { return Ok(()) };
         options.name_stream(&mut Draft::new(&mut self.fields, now, &self.zone))
     }
 
@@ -263,10 +268,8 @@ fn beside_line(mut read: Part, line: &Line, sender: &Part) -> Option<Part> {
     // The line has this text already, and the lines below it are events of their own.
     read.fields.remove(MESSAGE);
     read.fields.remove(STACK_TRACE);
-    if line.field != MESSAGE {
-        // None of them may take the place of the line.
-        read.fields.retain(|name| !roles::MESSAGE.contains(&name));
-    }
+    // No field may take the place of the line, and LogsQL prefers `_msg`.
+    read.fields.retain(|name| name != "_msg" && (line.field == MESSAGE || !roles::MESSAGE.contains(&name)));
     let bytes: usize = read.fields.raw_fields().map(|field| field.bytes.len()).sum();
     (bytes + line.text.len() + sender.fields.bytes_bound() <= RECORD_BYTES_MAX / 2).then_some(read)
 }

@@ -76,7 +76,8 @@ impl LineParser for Logfmt {
 fn split_trace(text: &str) -> Option<(&str, &str)> {
     let (first, below) = text.split_once('\n')?;
     let quotes = first.matches('"').count() - first.matches("\\\"").count();
-    (quotes.is_multiple_of(2) && is_spaced(first) && !is_spaced(below)).then_some((first, below))
+    let is_prose = next(below).is_some_and(|(piece, _)| matches!(piece.value, Written::Flag));
+    (quotes.is_multiple_of(2) && is_prose && is_spaced(first)).then_some((first, below))
 }
 
 /// Whether a line is unmistakably logfmt: it starts with a pair, has at least two, and at least half of its pieces are

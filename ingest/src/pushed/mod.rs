@@ -211,9 +211,8 @@ impl Pushed {
 
     /// Lets the waiting items be read with other settings.
     pub(crate) fn follow(self, source: &DecoderConfig) -> Pushed {
-        let Some(mut next) = Pushed::of(source, self.sender).filter(|_| source.detects_pushed_lines) else {
-            return self;
-        };
+        let source = DecoderConfig { detects_pushed_lines: true, ..source.clone() };
+        let Some(mut next) = Pushed::of(&source, self.sender) else { return self };
         self.items.into_iter().for_each(|item| next.add(item.sender, item.line));
         next
     }

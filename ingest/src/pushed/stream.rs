@@ -17,7 +17,7 @@ use crate::{Batch, DecoderConfig, Format, Layout, Multiline, Rule};
 
 /// A program writes the lines of one event at once, but an agent may take a while to read them.
 const JOINED_WITHIN_MS: u64 = 5_000;
-/// Room for the fields that a source and its stages add, and for the suffixes that make a name unique.
+/// Room for the fields that stages add, and for the suffixes that make a name unique.
 const FIELDS_RESERVED: usize = 32;
 const NAME_BYTES_RESERVED: usize = 64;
 
@@ -106,7 +106,7 @@ impl Stream {
         let joining = joining.unwrap_or_else(|| Joining::of(first, config));
         let parser = self.parser.get_or_insert_with(|| Box::new(Parser::new(&lines, first, config, now)));
         if let Some(events) = parser.read(&lines, joining, now) {
-            assign(events, places, joining, items);
+            assign(events, places, joining, config, items);
         }
     }
 }
@@ -130,14 +130,14 @@ enum Below {
 }
 
 /// Gives each item the event that begins at its line, or else the item whose event its line belongs to.
-fn assign(events: Vec<Part>, places: &[usize], joining: Joining, items: &mut [Item]) {
+fn assign(events: Vec<Part>, places: &[usize], joining: Joining, config: &DecoderConfig, items: &mut [Item]) {
     let mut events = events.into_iter().peekable();
     let mut below = Below::Directive;
     for (number, place) in (1..).zip(places) {
         let item = &mut items[*place];
         let mut own = Vec::from_iter(std::iter::from_fn(|| events.next_if(|event| event.number == number)));
         item.reading = match (own.pop(), below) {
-            (Some(event), _) if own.is_empty() && fits_beside(&event, &item.sender) => {
+            (Some(event), _) if own.is_empty() && may_replace_line(&event, item, config) => {
                 below = Below::Continues(item.sender.number);
                 if is_unchanged(&event, item.text()) { Reading::Verbatim } else { Reading::Event(Box::new(event)) }
             }
@@ -160,9 +160,11 @@ fn is_unchanged(read: &Part, line: &str) -> bool {
     read.time.is_none() && read.fields.len() == 1 && read.fields.get(MESSAGE) == Some(Value::Str(line))
 }
 
-/// Whether one record can hold the fields of both.
-fn fits_beside(read: &Part, sender: &Part) -> bool {
-    sender.fields.len() + read.fields.len() + FIELDS_RESERVED <= RECORD_FIELDS_MAX
+/// Whether one record can hold the fields of a line beside its sender's, and they reveal nothing that it would not.
+fn may_replace_line(read: &Part, item: &Item, config: &DecoderConfig) -> bool {
+    let of_source = config.outer_fields.len() + config.labels.len() + FIELDS_RESERVED;
+    item.sender.fields.len() + read.fields.len() + of_source <= RECORD_FIELDS_MAX
+        && !config.pipeline.masks_only_line(item.text(), &read.fields)
         && read.has_storable_names()
         && read.fields.names().all(|name| name.len() + NAME_BYTES_RESERVED <= FIELD_NAME_BYTES_MAX)
 }

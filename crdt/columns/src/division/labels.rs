@@ -83,7 +83,9 @@ impl<'a> Labels<'a> {
 /// Returns the labels of the streams. Where none are declared, any text that tells programs apart counts as one.
 pub(super) fn candidates<'a>(samples: &[Record<'a>]) -> BTreeSet<&'a str> {
     let declared = |record: &Record<'a>| record.get(STREAM_FIELDS).and_then(|value| value.as_str());
-    let mut names: BTreeSet<_> = samples.iter().filter_map(declared).flat_map(|list| list.split([',', ';'])).collect();
+    let listed = samples.iter().filter_map(declared).flat_map(|list| list.split([',', ';']));
+    // The other fields that a client has sent stand between bars.
+    let mut names: BTreeSet<_> = listed.filter(|name| !name.ends_with('|')).collect();
     if let Some(undeclared) = samples.iter().find(|record| declared(record).is_none()) {
         let kinds: Vec<u64> = samples.iter().map(kind_of).collect();
         let names_programs = |name: &&str| {

@@ -36,6 +36,13 @@ pub struct Scrubber {
 }
 
 impl Scrubber {
+    /// Counts the matches of the patterns from the settings.
+    pub(crate) fn custom_matches(&self, text: &[u8]) -> usize {
+        let mut cuts = Vec::new();
+        self.customs.iter().for_each(|custom| custom.find(text, &mut cuts));
+        cuts.len()
+    }
+
     /// Creates a scrubber with default settings. This takes a few milliseconds, so reuse it.
     pub fn usual() -> Scrubber {
         Scrubber::new(Settings::default())

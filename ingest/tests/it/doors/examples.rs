@@ -6,6 +6,7 @@ use vigil_ingest::limits::PUSHED_BYTES_MAX;
 use vigil_ingest::protocols::bulk::{self, Outcome};
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Pipeline, StageContext};
 use vigil_model::limits::RECORD_FIELDS_MAX;
+use vigil_model::tree::Node;
 use vigil_model::{Class, Timestamp};
 
 use super::agents::{Door, Sent};
@@ -198,14 +199,31 @@ fn a_pod_holds_the_lines_of_an_event_until_it_has_ended() {
     assert_eq!(held, [&[1][..], &[1, 2], &[1, 2, 3], &[1, 2, 3, 4], &[1, 2, 3, 4, 5], &[], &[]]);
 }
 
+fn with_stage(stage: Node) -> DecoderConfig {
+    DecoderConfig { pipeline: Pipeline::read(&list(vec![stage]), &mut StageContext::bare()).into(), ..detecting() }
+}
+
+fn send_line(door: Door, line: &str, source: &DecoderConfig) -> Stored {
+    let mut events = door.send(&[vec![Sent { file: 0, offset: 0, line: line.to_owned(), time: None }]], source);
+    assert_eq!(events.len(), 1, "{door:?}");
+    events.remove(0)
+}
+
 #[test]
-fn the_client_of_a_stream_sees_what_a_stage_adds() {
-    let stages = list(vec![map([("set", map([("team", scalar("shop"))]))])]);
-    let pipeline = Pipeline::read(&stages, &mut StageContext::bare()).into();
-    let line = r#"{"user":"al"}"#.to_owned();
-    let request = vec![Sent { file: 0, offset: 0, line, time: None }];
-    let [event] = &Door::Loki.send(&[request], &DecoderConfig { pipeline, ..detecting() })[..] else { panic!() };
-    let (_, shown) = event.for_client();
-    assert_eq!(event.fields["user"], "al");
-    assert_eq!(Vec::from_iter(shown.keys()), ["filename", "message", "team"]);
+fn the_client_of_a_stream_sees_what_a_stage_writes() {
+    let source = with_stage(map([("set", map([("team", scalar("shop")), ("env", scalar("prod"))]))]));
+    let event = send_line(Door::Loki, r#"{"user":"al","env":"dev","_msg":"other"}"#, &source);
+    assert_eq!((event.fields["user"].as_str(), event.fields.get("_msg")), ("al", None));
+    assert_eq!(Vec::from_iter(event.for_client().1.keys()), ["env", "filename", "message", "team"]);
+}
+
+#[test]
+fn reading_a_line_reveals_nothing_that_a_pattern_masks() {
+    let pattern = map([("name", scalar("account")), ("regex", scalar(r"acct=\d+|EMP-\d+"))]);
+    let source = with_stage(map([("scrub", map([("patterns", list(vec![pattern]))]))]));
+    for door in Door::OF_AGENTS.into_iter().chain(Door::OF_STREAMS).chain([Door::Pod]) {
+        assert!(!send_line(door, "level=info acct=12345678", &source).has_word("12345678"), "{door:?}");
+        let event = send_line(door, "level=warn by=EMP-12345678", &source);
+        assert!(!event.has_word("12345678") && event.fields.contains_key("by"), "{door:?}");
+    }
 }

@@ -142,12 +142,12 @@ impl Stored {
         let keys: Vec<Lookup> = names.iter().map(lookup).collect();
         // Several groups may form one series, so their values must be mergeable.
         let adds_up = matches!(merge, Merge::Sum | Merge::Lines | Merge::Min | Merge::Max);
+        let by_stream = matches!(series, Series::All { .. }).then_some(STREAM_FIELDS);
         let by = if adds_up {
-            let by_stream = matches!(series, Series::All { .. }).then_some(STREAM_FIELDS);
             columns(keys.iter().flat_map(Lookup::columns).chain(by_stream))
         } else {
             // A field that was gained from the line counts as a label here. Hiding it would split each series.
-            columns(keys.iter().map(Lookup::only_field).collect::<Option<Vec<_>>>()?)
+            columns(keys.iter().map(Lookup::only_field).collect::<Option<Vec<_>>>()?.into_iter().chain(by_stream))
         };
         Some(Stored { keys, by, value })
     }
