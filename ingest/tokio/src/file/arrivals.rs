@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use rustix::fs::inotify::{self, CreateFlags, ReadFlags, WatchFlags};
 
-use super::find::{FoundFile, Globs};
+use super::find::{FoundFile, Globs, Matches};
 use super::mark::{FileId, written};
 use super::names;
 use crate::limits::FILES_KNOWN_MAX;
@@ -72,14 +72,15 @@ impl Arrivals {
         }
     }
 
-    /// Watches the directories in which the globs may come to match. Call it right before a scan.
-    pub(super) fn watch(&mut self, globs: &Globs) {
+    /// Finds the files that the globs match, and watches the directories in which they may come to match others.
+    pub(super) fn find_and_watch(&mut self, globs: &Globs) -> Matches {
         let earlier = std::mem::take(&mut self.directories);
-        globs.directories().into_iter().for_each(|path| self.watch_directory(path));
+        let matches = globs.files(&mut |directory| self.watch_directory(directory.to_owned()));
         for descriptor in earlier.keys().filter(|descriptor| !self.directories.contains_key(descriptor)) {
             self.remove_watch(*descriptor);
         }
         self.unopened.clear();
+        matches
     }
 
     fn watch_directory(&mut self, path: PathBuf) {

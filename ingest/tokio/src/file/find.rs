@@ -1,10 +1,11 @@
 //! Finds the files that currently match a source's globs.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
 use std::fs::{self, File, Metadata};
-use std::io;
+use std::io::{self, ErrorKind};
 use std::os::unix::fs::DirEntryExt;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use glob::{MatchOptions, Pattern};
@@ -15,6 +16,10 @@ use super::names;
 use crate::error::SourceError;
 use crate::limits::FILES_KNOWN_MAX;
 use crate::open_confined;
+
+/// As in a shell, `*` does not match a leading dot: editors and rotation use such files while they write.
+const OPTIONS: MatchOptions =
+    MatchOptions { case_sensitive: true, require_literal_separator: true, require_literal_leading_dot: true };
 
 /// Files by id, so that one with several names is read once.
 pub(super) type Files = BTreeMap<FileId, FoundFile>;
@@ -52,88 +57,167 @@ impl FoundFile {
 }
 
 /// What a source's globs match.
+#[derive(Default)]
 pub(super) struct Matches {
     pub(super) found: Files,
+    /// Directories that hold nothing but found files.
+    pub(super) exhausted: BTreeSet<PathBuf>,
     /// The errors for inaccessible paths.
     pub(super) problems: Vec<String>,
     /// For each other glob without a file, why it has none.
     pub(super) unmatched: Vec<String>,
 }
 
+/// A pattern of paths. Like the paths that it finds, it has no `./` and no double slash.
+struct Glob {
+    /// As it is in the settings.
+    text: String,
+    whole: Pattern,
+    /// One for each component.
+    parts: Vec<Pattern>,
+}
+
+impl Glob {
+    fn of(text: &str) -> Result<Glob, SourceError> {
+        let parse = |path: &OsStr| {
+            Pattern::new(&path.to_string_lossy())
+                .map_err(|source| SourceError::Glob { pattern: text.to_owned(), source })
+        };
+        let path: PathBuf = Path::new(text).components().filter(|part| *part != Component::CurDir).collect();
+        let parts = path.iter().map(parse).collect::<Result<_, _>>()?;
+        Ok(Glob { text: text.to_owned(), whole: parse(path.as_os_str())?, parts })
+    }
+
+    /// Returns the deepest existing directory that all matches lie in, and the parts below it.
+    fn base(&self) -> (PathBuf, &[Pattern]) {
+        let mut base = PathBuf::new();
+        let mut parts = &self.parts[..];
+        while let [part, below @ ..] = parts
+            && !below.is_empty()
+            && is_literal(part)
+            && base.join(part.as_str()).is_dir()
+        {
+            base.push(part.as_str());
+            parts = below;
+        }
+        (base, parts)
+    }
+}
+
 /// The `paths` and `exclude` of a source.
 pub(super) struct Globs {
-    paths: Vec<Pattern>,
-    exclude: Vec<Pattern>,
+    paths: Vec<Glob>,
+    exclude: Vec<Glob>,
     /// The patterns of the directories above the files.
     parents: Vec<Pattern>,
 }
 
 impl Globs {
     pub(super) fn of(spec: &Spec) -> Result<Globs, SourceError> {
-        let parse = |pattern: &String| {
-            Pattern::new(pattern).map_err(|source| SourceError::Glob { pattern: pattern.clone(), source })
-        };
-        let parents = spec.paths.iter().flat_map(|pattern| Path::new(pattern).ancestors().skip(1));
-        Ok(Globs {
-            paths: spec.paths.iter().map(parse).collect::<Result<_, _>>()?,
-            exclude: spec.exclude.iter().map(parse).collect::<Result<_, _>>()?,
-            // A part that is no pattern by itself matches no directory.
-            parents: parents.filter_map(|parent| Pattern::new(parent.to_str()?).ok()).collect(),
-        })
+        let parse = |texts: &[String]| texts.iter().map(|text| Glob::of(text)).collect::<Result<Vec<_>, _>>();
+        let paths = parse(&spec.paths)?;
+        let parents = paths.iter().flat_map(|glob| Path::new(glob.whole.as_str()).ancestors().skip(1));
+        let parents = parents.filter_map(|parent| Pattern::new(parent.to_str()?).ok()).collect();
+        Ok(Globs { paths, exclude: parse(&spec.exclude)?, parents })
     }
 
     /// Returns the form in which they are saved, to notice a change.
     pub(super) fn texts(&self) -> Vec<String> {
-        let excluded = self.exclude.iter().map(|pattern| format!("!{pattern}"));
-        self.paths.iter().map(Pattern::to_string).chain(excluded).collect()
+        let excluded = self.exclude.iter().map(|glob| format!("!{}", glob.text));
+        self.paths.iter().map(|glob| glob.text.clone()).chain(excluded).collect()
     }
 
     pub(super) fn match_file(&self, path: &str) -> bool {
-        self.paths.iter().any(|pattern| pattern.matches_with(path, options())) && !self.excludes(path)
+        self.paths.iter().any(|glob| glob.whole.matches_with(path, OPTIONS)) && !self.excludes(path)
     }
 
     pub(super) fn may_match_below(&self, directory: &str) -> bool {
-        self.parents.iter().any(|pattern| pattern.matches_with(directory, options()))
+        self.parents.iter().any(|pattern| pattern.matches_with(directory, OPTIONS))
     }
 
     /// A pattern without a slash applies to the name alone.
     fn excludes(&self, path: &str) -> bool {
-        self.exclude.iter().any(|pattern| {
-            let subject = if pattern.as_str().contains('/') { path } else { names::file_name(path) };
-            pattern.matches_with(subject, options())
+        self.exclude.iter().any(|glob| {
+            let subject = if glob.text.contains('/') { path } else { names::file_name(path) };
+            glob.whole.matches_with(subject, OPTIONS)
         })
     }
 
-    pub(super) fn files(&self) -> Matches {
-        let mut unmatched = Vec::new();
-        let mut found = BTreeMap::new();
-        let mut problems = Vec::new();
-        for pattern in self.paths.iter().map(Pattern::as_str) {
-            let paths = glob::glob_with(pattern, options()).expect("the globs were checked before");
-            let mut has_file = false;
-            let earlier_problems = problems.len();
-            for path in paths {
-                match path {
-                    Ok(path) => {
-                        has_file = has_file || path.is_file();
-                        if !self.excludes(&path.to_string_lossy()) {
-                            add(&path, &mut found, &mut problems);
-                        }
-                    }
-                    Err(error) => problems.push(error.to_string()),
-                }
-            }
-            if !has_file && problems.len() == earlier_problems {
-                unmatched.push(why_no_file(pattern));
+    /// Finds the files. `watch` gets each directory in which a new entry may lead to a match, before it is listed.
+    pub(super) fn files(&self, watch: &mut dyn FnMut(&Path)) -> Matches {
+        let mut walk = Walk { globs: self, watch, matches: Matches::default(), has_file: false };
+        for glob in &self.paths {
+            walk.has_file = false;
+            let earlier_problems = walk.matches.problems.len();
+            let (base, parts) = glob.base();
+            walk.descend(&base, parts);
+            if !walk.has_file && walk.matches.problems.len() == earlier_problems {
+                walk.matches.unmatched.push(why_no_file(&glob.text));
             }
         }
-        Matches { found, problems, unmatched }
+        walk.matches
+    }
+}
+
+/// A search for matches. That of the crate `glob` hides its directories, and panics on a name that is not UTF-8.
+struct Walk<'w> {
+    globs: &'w Globs,
+    watch: &'w mut dyn FnMut(&Path),
+    matches: Matches,
+    /// The current glob has matched a file, even if that is excluded.
+    has_file: bool,
+}
+
+impl Walk<'_> {
+    /// Adds what `parts` match below `path`. Returns whether `path` itself is a found file.
+    fn descend(&mut self, path: &Path, parts: &[Pattern]) -> bool {
+        let [part, below @ ..] = parts else { return self.add(path) };
+        (self.watch)(path);
+        if is_literal(part) {
+            let child = path.join(part.as_str());
+            if fs::symlink_metadata(&child).is_ok() {
+                self.descend(&child, below);
+            }
+        } else if let Err(error) = self.list(path, part, parts)
+            && !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
+        {
+            self.matches.problems.push(format!("{}: {error}", path.display()));
+        }
+        false
     }
 
-    /// Returns the directories in which a new entry may lead to a new match.
-    pub(super) fn directories(&self) -> BTreeSet<PathBuf> {
-        self.paths.iter().flat_map(|pattern| directories(pattern.as_str())).collect()
+    /// Descends into the entries that match `part`, the first of `parts`.
+    fn list(&mut self, directory: &Path, part: &Pattern, parts: &[Pattern]) -> io::Result<()> {
+        let mut entries = fs::read_dir(Path::new(".").join(directory))?.collect::<io::Result<Vec<_>>>()?;
+        entries.sort_by_cached_key(fs::DirEntry::file_name);
+        let is_recursive = part.as_str() == "**";
+        let below = if is_recursive { parts } else { &parts[1..] };
+        if is_recursive {
+            self.descend(directory, &parts[1..]);
+        }
+        let mut is_exhausted = true;
+        for entry in entries {
+            let name = entry.file_name();
+            let is_dead_end = !below.is_empty() && entry.file_type().is_ok_and(|kind| kind.is_file());
+            let is_match = !is_dead_end && part.matches_with(&name.to_string_lossy(), OPTIONS);
+            is_exhausted &= is_match && self.descend(&directory.join(name), below);
+        }
+        if is_exhausted {
+            self.matches.exhausted.insert(directory.to_owned());
+        }
+        Ok(())
     }
+
+    fn add(&mut self, path: &Path) -> bool {
+        let Matches { found, problems, .. } = &mut self.matches;
+        let is_added = !self.globs.excludes(&path.to_string_lossy()) && add(path, found, problems);
+        self.has_file = self.has_file || is_added || path.is_file();
+        is_added
+    }
+}
+
+fn is_literal(part: &Pattern) -> bool {
+    !part.as_str().contains(['*', '?', '['])
 }
 
 fn why_no_file(pattern: &str) -> String {
@@ -142,7 +226,7 @@ fn why_no_file(pattern: &str) -> String {
             format!("{pattern} is a directory (write {}/* for its files)", pattern.trim_end_matches('/'))
         }
         Ok(_) => format!("{pattern} is not a regular file"),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => format!("{pattern} matches no file"),
+        Err(error) if error.kind() == ErrorKind::NotFound => format!("{pattern} matches no file"),
         Err(error) => format!("{pattern}: {error}"),
     }
 }
@@ -161,36 +245,21 @@ pub(super) fn within(directory: &str, is_wanted: impl Fn(&str, u64) -> bool) -> 
     found
 }
 
-fn directories(pattern: &str) -> Vec<PathBuf> {
-    let mut directories = Vec::new();
-    for parent in Path::new(pattern).ancestors().skip(1) {
-        if Path::new(".").join(parent).is_dir() {
-            directories.push(parent.to_owned());
-            break;
-        }
-        let matches = glob::glob_with(&parent.to_string_lossy(), options()).into_iter().flatten().flatten();
-        directories.extend(matches.filter(|path| path.is_dir()));
-    }
-    directories
-}
-
-fn options() -> MatchOptions {
-    // As in a shell, `*` does not match a leading dot: editors and rotation use such files while they write.
-    MatchOptions { case_sensitive: true, require_literal_separator: true, require_literal_leading_dot: true }
-}
-
-fn add(path: &Path, found: &mut Files, problems: &mut Vec<String>) {
-    let Some(name) = path.to_str() else { return problems.push(format!("{}: its name is not utf-8", path.display())) };
-    match fs::metadata(path) {
-        Ok(metadata) if !metadata.is_file() => {}
-        Ok(_) if found.len() >= FILES_KNOWN_MAX => {
+/// Returns whether the path leads to a file, which is now among the found ones.
+fn add(path: &Path, found: &mut Files, problems: &mut Vec<String>) -> bool {
+    match (path.to_str(), fs::metadata(path)) {
+        (_, Ok(metadata)) if !metadata.is_file() => {}
+        // The file disappeared after it was listed.
+        (_, Err(error)) if error.kind() == ErrorKind::NotFound => {}
+        (_, Err(error)) => problems.push(format!("{}: {error}", path.display())),
+        (None, _) => problems.push(format!("{}: its name is not utf-8", path.display())),
+        (Some(name), _) if found.len() >= FILES_KNOWN_MAX => {
             problems.push(format!("more than {FILES_KNOWN_MAX} files are found; `{name}` is not read"));
         }
-        Ok(metadata) => {
+        (Some(name), Ok(metadata)) => {
             found.entry(FileId::of(&metadata)).or_insert_with(|| FoundFile::new(name, &metadata));
+            return true;
         }
-        // The file disappeared after it was listed.
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
-        Err(error) => problems.push(format!("{name}: {error}")),
     }
+    false
 }

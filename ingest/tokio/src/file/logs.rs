@@ -33,15 +33,21 @@ pub(super) struct Directory<'l> {
     by_word: BTreeMap<&'l str, Vec<(&'l str, &'l Log)>>,
 }
 
+/// Returns the directory of a file, with symlinks resolved if it still exists.
+pub(super) fn real_directory(path: &str) -> String {
+    let directory = Path::new(path).parent().unwrap_or(Path::new(""));
+    let real = fs::canonicalize(Path::new(".").join(directory));
+    real.as_deref().unwrap_or(directory).to_string_lossy().into_owned()
+}
+
 impl Logs {
     /// Records a log and returns whether anything changed. Rotated files are read if they were modified after the log
     /// was first found, which is `now` for a new log.
     pub(super) fn found(&mut self, path: &str, now: i64) -> bool {
         let real = fs::canonicalize(path).ok().and_then(|real| real.into_os_string().into_string().ok());
         let real = real.as_deref().unwrap_or(path);
-        let directory = Path::new(real).parent().and_then(Path::to_str).unwrap_or_default().to_owned();
         let since = self.0.get(path).map_or(now, |log| log.since);
-        let log = Log { directory, name: names::file_name(real).to_owned(), since };
+        let log = Log { directory: real_directory(real), name: names::file_name(real).to_owned(), since };
         if self.0.get(path) == Some(&log) {
             return false;
         }

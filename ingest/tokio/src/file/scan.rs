@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use super::find::{self, Files, FoundFile, Matches};
 use super::follow::{Follow, Predecessor};
 use super::input::{self, Content};
+use super::logs::real_directory;
 use super::mark::{FileId, Mark, SECOND, Stage};
 use super::open::{Activity, Others, Relation, Start, Unknown};
 use super::reading::split_spans;
@@ -89,13 +90,16 @@ impl Watcher {
     /// Scans for files and opens those with new data.
     pub(super) fn scan(&mut self) {
         self.wants_scan = false;
-        let mut found = self.find_matches();
+        let Matches { mut found, exhausted, problems, unmatched } = self.arrivals.find_and_watch(&self.globs);
+        problems.iter().for_each(|problem| self.job.note(problem));
+        self.problems = [problems, unmatched].concat();
+        self.note_matches(&found);
         let truncated = self.open.values().filter(|follow| follow.is_truncated());
         let before_truncation =
             truncated.filter_map(|follow| Some((follow.id, self.positions.get(follow.id)?.clone()))).collect();
         self.notice_truncated(&found);
         self.assign(&mut found);
-        self.add_rotated(&mut found);
+        self.add_rotated(&mut found, &exhausted);
         self.add_caught(&mut found);
         self.update_stages(&found);
         self.mark_empty_logs(&found);
@@ -116,12 +120,8 @@ impl Watcher {
         self.first = false;
     }
 
-    /// Returns the files that the globs match.
-    fn find_matches(&mut self) -> Files {
-        self.arrivals.watch(&self.globs);
-        let Matches { found, problems, unmatched } = self.globs.files();
-        problems.iter().for_each(|problem| self.job.note(problem));
-        self.problems = [problems, unmatched].concat();
+    /// Takes note of the files that the globs match.
+    fn note_matches(&mut self, found: &Files) {
         for follow in self.open.values_mut() {
             if follow.found {
                 follow.found_until = self.gather.clock();
@@ -130,11 +130,10 @@ impl Watcher {
         }
         let from_end = std::mem::take(&mut self.from_end);
         if from_end {
-            self.skip_old(&found);
+            self.skip_old(found);
         }
         self.positions.read_by(&self.globs);
-        self.note_logs(&found, from_end);
-        found
+        self.note_logs(found, from_end);
     }
 
     pub(super) fn handle_of(&self, file: &FoundFile) -> io::Result<File> {
@@ -252,15 +251,16 @@ impl Watcher {
     /// Assigns files that were rotated before being read to their logs.
     fn assign(&self, found: &mut Files) {
         let directories = self.positions.logs().by_directory();
-        for (_, file) in found.iter_mut().filter(|(id, _)| self.positions.get(**id).is_none_or(Mark::is_empty)) {
-            let directory = Path::new(&file.path).parent().and_then(Path::to_str).unwrap_or_default();
-            file.log = directories.get(directory).and_then(|logs| logs.log_of(file));
+        let is_unread = |id| self.positions.get(id).is_none_or(Mark::is_empty);
+        for (_, file) in found.iter_mut().filter(|(id, file)| file.size > 0 && is_unread(**id)) {
+            let directory = real_directory(&file.path);
+            file.log = directories.get(directory.as_str()).and_then(|logs| logs.log_of(file));
         }
     }
 
     /// Adds files that no glob matches but that rotation may have left unread.
-    fn add_rotated(&mut self, found: &mut Files) {
-        self.add_beside(found, &[]);
+    fn add_rotated(&mut self, found: &mut Files, exhausted: &BTreeSet<PathBuf>) {
+        self.add_beside(found, &[], exhausted);
         // Only now is it clear which files are missing. Their copies are wanted however old they are.
         let missing = self.missing_marks(found);
         if missing.is_empty() {
@@ -270,13 +270,17 @@ impl Watcher {
         for seen in self.seen.values_mut() {
             seen.obstacle.take_if(|obstacle| matches!(obstacle, Obstacle::Twin(id) if missing_ids.contains(id)));
         }
-        self.add_beside(found, &missing);
+        // The copy may have been made since its directory was listed.
+        self.add_beside(found, &missing, &BTreeSet::new());
     }
 
-    fn add_beside(&mut self, found: &mut Files, missing: &[Mark]) {
+    fn add_beside(&mut self, found: &mut Files, missing: &[Mark], exhausted: &BTreeSet<PathBuf>) {
         let mut beside = Files::new();
         let inodes = self.positions.inodes();
         for (directory, logs) in self.positions.logs().by_directory() {
+            if exhausted.contains(Path::new(directory)) {
+                continue;
+            }
             let is_wanted = |name: &str, inode| inodes.contains(&inode) || logs.may_have(name);
             let others = find::within(directory, is_wanted).into_iter().filter(|(id, _)| !found.contains_key(id));
             for (id, file) in others {

@@ -1,7 +1,9 @@
 //! Single histories whose outcome is exact, where the oracle would also accept a gap or needs more than lines.
 
+use std::ffi::OsStr;
 use std::fs;
 use std::io::Write;
+use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
 
 use tempfile::TempDir;
@@ -15,8 +17,7 @@ use crate::lines;
 
 /// Plays a history of one log. Returns how many of its lines are missing, and the offset and size of each gap.
 fn outcome(method: Method, compress: Compress, olddir: OldDir, steps: &[Step]) -> (usize, Vec<(u64, u64)>) {
-    let styles = vec![Style { method, compress, olddir, dateext: false, keep: 9 }];
-    let world = play(&Setup { styles, format: Format::Detect, matches_rotated_names: false }, steps);
+    let world = play(&Setup::of(Style { method, compress, olddir, dateext: false, keep: 9 }, Format::Detect), steps);
     assert_eq!(judge::verdict(&world), Ok(()));
     let written: usize = world.writers.iter().map(|writer| writer.lines.len()).sum();
     let store = world.reader.store.lock().unwrap();
@@ -65,14 +66,14 @@ fn pending_lines_are_read_from_a_shorter_copy_or_reported() {
 fn a_pending_line_that_only_memory_holds_at_a_kill_is_reported() {
     for polls in 1..12 {
         let steps = [Step::Write(0, 1), Step::Poll(1), ROTATE, Step::Poll(polls), Step::Kill];
-        let styles = vec![Style {
+        let style = Style {
             method: Method::CopyTruncate,
             compress: Compress::Never,
             olddir: OldDir::Unlisted,
             dateext: false,
             keep: 9,
-        }];
-        let world = play(&Setup { styles, format: Format::Detect, matches_rotated_names: false }, &steps);
+        };
+        let world = play(&Setup::of(style, Format::Detect), &steps);
         let store = world.reader.store.lock().unwrap();
         assert!(
             store.messages.len() >= 2 || store.gaps.iter().any(|gap| gap.offset == 61),
@@ -126,7 +127,7 @@ fn an_idle_pod_that_is_deleted_leaves_no_gap() {
 fn a_gap_is_a_warning_for_an_hour_even_across_a_restart() {
     let style =
         Style { method: Method::Create, compress: Compress::Never, olddir: OldDir::Unlisted, dateext: false, keep: 9 };
-    let mut world = World::new(&Setup { styles: vec![style], format: Format::Lines, matches_rotated_names: false });
+    let mut world = World::new(&Setup::of(style, Format::Lines));
     let mut warning_after = |steps: &[Step]| {
         steps.iter().for_each(|step| world.perform(*step));
         world.reader.counts.unread_paths().unwrap_or_default()
@@ -176,6 +177,38 @@ impl Scene {
         self.reader.stop();
         let store = self.reader.store.lock().unwrap();
         (store.messages.len(), store.gaps.len())
+    }
+}
+
+#[test]
+fn a_name_that_is_not_utf_8_does_not_keep_other_files_from_being_read() {
+    let mut scene = Scene::new();
+    scene.write("app.log", lines(0..20));
+    fs::write(scene.path("").join(OsStr::from_bytes(b"caf\xe9.log")), lines(20..30)).unwrap();
+    scene.start(scene.spec("*.log"));
+    assert!(scene.reader.counts.unread_paths().unwrap().ends_with("its name is not utf-8"));
+    assert_eq!(scene.finish(), (20, 0));
+}
+
+#[test]
+fn two_stars_match_any_depth_but_no_hidden_directory() {
+    let mut scene = Scene::new();
+    for (name, range) in [("a.log", 0..1), ("b/c/d.log", 1..3), ("b/.e/f.log", 3..7), ("b/g.txt", 7..15)] {
+        scene.write(name, lines(range));
+    }
+    scene.start(scene.spec("**/*.log"));
+    assert_eq!(scene.finish(), (3, 0));
+}
+
+#[test]
+fn a_short_lived_file_is_read_however_its_glob_is_spelled() {
+    for glob in ["*.log", "./*.log", ".//*.log"] {
+        let mut scene = Scene::new();
+        scene.start(scene.spec(glob));
+        scene.write("job.log", lines(0..1));
+        scene.reader.poll();
+        fs::remove_file(scene.path("job.log")).unwrap();
+        assert_eq!(scene.finish(), (1, 0), "{glob}");
     }
 }
 

@@ -19,7 +19,7 @@ use tempfile::TempDir;
 use vigil_ingest::Format;
 
 use rotate::{Compress, Method, OldDir, Style};
-use world::{Setup, Step, World};
+use world::{Route, Setup, Step, World};
 
 /// Histories that reach a rare state of the reader. They keep their meaning only while the dice stay the same.
 const RARE_SEEDS: [u64; 6] = [5035, 5046, 5545, 5737, 7376, 7495];
@@ -77,8 +77,10 @@ fn history(seed: u64) -> (Setup, Vec<Step>) {
     let mut dice = Dice(blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof());
     let styles = (0..=dice.below(2)).map(|_| dice.style()).collect();
     let format = dice.pick(&[Format::Lines, Format::Detect]);
-    let setup = Setup { styles, format, matches_rotated_names: dice.pick(&[false, true]) };
-    (setup, (0..80).map(|_| dice.step()).collect())
+    let matches_rotated_names = dice.pick(&[false, true]);
+    let steps = (0..80).map(|_| dice.step()).collect();
+    let route = dice.pick(&[Route::Absolute, Route::Relative, Route::Linked]);
+    (Setup { styles, format, matches_rotated_names, route }, steps)
 }
 
 fn play(setup: &Setup, steps: &[Step]) -> World {

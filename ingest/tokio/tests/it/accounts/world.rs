@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::fs::{self, File};
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 use vigil_ingest::{Format, InputKind, Source, Spec};
@@ -39,6 +39,39 @@ pub(super) struct Setup {
     pub(super) styles: Vec<Style>,
     pub(super) format: Format,
     pub(super) matches_rotated_names: bool,
+    pub(super) route: Route,
+}
+
+impl Setup {
+    pub(super) fn of(style: Style, format: Format) -> Setup {
+        Setup { styles: vec![style], format, matches_rotated_names: false, route: Route::Absolute }
+    }
+}
+
+/// How the globs lead to the files.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Route {
+    Absolute,
+    /// From `./`.
+    Relative,
+    /// Through a symbolic link to a directory.
+    Linked,
+}
+
+impl Route {
+    fn to(self, directory: &Path) -> PathBuf {
+        match self {
+            Route::Absolute => directory.to_owned(),
+            Route::Relative => {
+                let up: PathBuf = std::env::current_dir().unwrap().iter().skip(1).map(|_| "..").collect();
+                up.join(directory.strip_prefix("/").unwrap())
+            }
+            Route::Linked => {
+                std::os::unix::fs::symlink(".", directory.join("link")).unwrap();
+                directory.join("link")
+            }
+        }
+    }
 }
 
 pub(super) struct Line {
@@ -83,7 +116,9 @@ pub(super) struct World {
     /// When the reader looked at its files.
     pub(super) polls: Vec<u64>,
     setup: Setup,
-    root: TempDir,
+    /// The directory, as the globs name it.
+    root: PathBuf,
+    _directory: TempDir,
 }
 
 impl World {
@@ -100,9 +135,10 @@ impl World {
             kills: Vec::new(),
             polls: Vec::new(),
             setup: setup.clone(),
-            root,
+            root: setup.route.to(root.path()),
+            _directory: root,
         };
-        fs::create_dir(world.root.path().join("pods")).unwrap();
+        fs::create_dir(world.root.join("pods")).unwrap();
         for (number, style) in setup.styles.iter().enumerate() {
             world.add_writer(&format!("logs/{number}/files/app.log"), *style);
             world.write(number, 1);
@@ -115,7 +151,7 @@ impl World {
 
     fn source(&self) -> Source {
         let star = if self.setup.matches_rotated_names { "*" } else { "" };
-        let root = self.root.path().display();
+        let root = Path::new(".").join(&self.root).display().to_string();
         let mut paths: Vec<String> =
             (0..self.setup.styles.len()).map(|number| format!("{root}/logs/{number}/files/app.log{star}")).collect();
         paths.push(format!("{root}/logs/*/files/old/*"));
@@ -128,7 +164,7 @@ impl World {
     }
 
     fn add_writer(&mut self, path: &str, style: Style) {
-        let log = self.root.path().join(path);
+        let log = self.root.join(path);
         let file = Some(self.disk.create(&log));
         let generations = vec![Generation { born: self.clock.now(), ..Generation::default() }];
         self.writers.push(Writer {
