@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
-use std::io::{self};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -31,6 +31,9 @@ pub(super) struct Positions {
     /// Fully read files with an event that continues in another file: the mark to save until that event is stored, and
     /// the other file.
     held_back: BTreeMap<FileId, (Mark, FileId)>,
+    /// Copies of such files, each with the mark of its original. They are not saved meanwhile, so that a restart finds
+    /// them again and reads the event from them.
+    copies: BTreeMap<FileId, Mark>,
     /// The globs that found the files.
     globs: Vec<String>,
     /// Whether the files have last shown the day before the month.
@@ -84,15 +87,13 @@ impl Positions {
             Err(source) => return Err(SourceError::State { path, source }),
         };
         let logs = saved.logs.take().unwrap_or_else(|| saved.logs());
-        let known = saved.files.into_iter().map(|mark| (mark.id, mark)).collect();
-        let truncated = saved.truncated;
-        let held_back = BTreeMap::new();
         Ok(Positions {
             path,
-            known,
-            truncated,
+            known: saved.files.into_iter().map(|mark| (mark.id, mark)).collect(),
+            truncated: saved.truncated,
             logs,
-            held_back,
+            held_back: BTreeMap::new(),
+            copies: BTreeMap::new(),
             globs: saved.globs,
             day_first: saved.day_first,
             gaps: saved.gaps,
@@ -242,7 +243,8 @@ impl Positions {
 
     /// Records that a file's copy was found and is now tracked itself. Forgets a short original, since its content may
     /// be written again and the next copy would belong to another file.
-    pub(super) fn found_copy(&mut self, original: &Mark) {
+    pub(super) fn found_copy(&mut self, copy: FileId, original: &Mark) {
+        self.note_copy(copy, original);
         match self.truncated.iter().rposition(|mark| mark == original) {
             Some(at) => drop(self.truncated.remove(at)),
             None if original.is_distinctive() => self.set_stage(original.id, Stage::Closed),
@@ -252,11 +254,24 @@ impl Positions {
     }
 
     /// Records that a copy with only the start of a file was found. `waiting` are the pending lines that it lacks.
-    pub(super) fn found_earlier_copy(&mut self, original: &Mark, waiting: Vec<Span>) {
+    pub(super) fn found_earlier_copy(&mut self, copy: FileId, original: &Mark, waiting: Vec<Span>) {
+        self.note_copy(copy, original);
         // Whatever else was written between the copy and the truncation, rotation itself has destroyed.
         let is_over = original.stage == Stage::Live && self.truncated.contains(original);
         let stage = if is_over { Stage::Rotated } else { original.stage };
         self.replace(original, Mark { waiting, stage, ..original.clone() });
+    }
+
+    fn note_copy(&mut self, copy: FileId, original: &Mark) {
+        let first = self.copies.get(&original.id).unwrap_or(original).clone();
+        self.copies.insert(copy, first);
+    }
+
+    /// Forgets the copies whose original is not held back. After a truncation, the same id stands for other text.
+    fn release_copies(&mut self) {
+        self.copies.retain(|_, original| {
+            self.held_back.get(&original.id).is_some_and(|(held, _)| held.opening == original.opening)
+        });
     }
 
     /// Freezes the saved position of file `id` until [`Positions::release`], because one of its events continues in
@@ -283,14 +298,18 @@ impl Positions {
         let before = self.held_back.len();
         self.held_back.retain(|_, (_, held_for)| is_pending(*held_for));
         self.dirty |= self.held_back.len() != before;
+        self.release_copies();
     }
 
     /// Reverts to the state that a restart would load. Returns pairs of a file and the predecessor whose event it
     /// continues.
     pub(super) fn go_back(&mut self) -> Vec<(FileId, FileId)> {
+        self.release_copies();
         let held_back = std::mem::take(&mut self.held_back);
         let begun = held_back.iter().map(|(id, (_, next))| (*next, *id)).collect();
         self.known.extend(held_back.into_iter().map(|(id, (mark, _))| (id, mark)));
+        self.known.retain(|id, _| !self.copies.contains_key(id));
+        self.copies.clear();
         begun
     }
 
@@ -302,6 +321,7 @@ impl Positions {
         self.forget();
         let mut files: BTreeMap<&FileId, &Mark> = self.known.iter().collect();
         files.extend(self.held_back.iter().map(|(id, (held, _))| (id, held)));
+        files.retain(|id, _| !self.copies.contains_key(id));
         let saved = Saved {
             globs: self.globs.clone(),
             files: files.into_values().cloned().collect(),

@@ -445,7 +445,7 @@ impl Watcher {
                 let (again, lost) = split_spans(&original.waiting, at);
                 self.follow(Start { at, again, log: original.path.clone(), ..start }, found, None)?;
                 self.positions.set_stage(id, Stage::Rotated);
-                self.positions.found_earlier_copy(&original, lost);
+                self.positions.found_earlier_copy(id, &original, lost);
                 Ok(Outcome::Decided)
             }
             Relation::Twin(original) => Ok(Outcome::Held(Obstacle::Twin(original))),
@@ -481,7 +481,7 @@ impl Watcher {
                 None if self.seen.contains_key(&original.id) => drop(self.copies.insert(original.id, id)),
                 _ => {}
             }
-            self.positions.found_copy(&original);
+            self.positions.found_copy(id, &original);
         }
         follow.keep(self.seconds(), &mut self.positions)?;
         self.open.insert(id, follow);

@@ -84,6 +84,20 @@ fn a_pending_line_that_only_memory_holds_at_a_kill_is_reported() {
 }
 
 #[test]
+fn pending_lines_are_read_after_a_kill_from_a_copy_that_was_found_before_it() {
+    let write = Step::Write(0, 8);
+    let unseen = [ROTATE, Step::Rotate(0, 3), Step::Wait(12), write, ROTATE, write, Step::Poll(1)];
+    for method in [Method::Create, Method::CopyTruncate] {
+        for polls in 1..8 {
+            let steps = [&unseen[..], &[ROTATE, Step::Stall(400), Step::Poll(polls), Step::Kill]].concat();
+            let style = Style { method, compress: Compress::Delayed, olddir: OldDir::None, dateext: true, keep: 9 };
+            let world = play(&Setup { matches_rotated_names: true, ..Setup::of(style, Format::Detect) }, &steps);
+            assert_eq!(judge::verdict(&world), Ok(()), "{method:?}, {polls} polls");
+        }
+    }
+}
+
+#[test]
 fn a_file_that_comes_and_goes_while_the_reader_is_held_up_leaves_a_gap() {
     let steps = [Step::Wait(1), ROTATE, WRITE, ROTATE, Step::Stall(400)];
     assert_eq!(outcome(Method::Create, Compress::AtOnce, OldDir::Unlisted, &steps), (20, vec![(0, 0)]));
