@@ -32,7 +32,7 @@ impl Watcher {
 
     /// Notes which files may still get lines.
     pub(super) fn update_stages(&mut self, found: &Files) {
-        let filled = found.iter().filter(|(_, file)| file.size > 0 && file.caught.is_none());
+        let filled = found.iter().filter(|(_, file)| file.size > 0 && file.has_name);
         let holders: BTreeMap<&str, FileId> = filled.map(|(id, file)| (file.path.as_str(), *id)).collect();
         for (id, file) in found {
             let Some(mark) = self.positions.get(*id) else { continue };

@@ -1,8 +1,7 @@
 //! Holds files open from the first notice of them until a scan has dealt with them, which may be after their deletion.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, ErrorKind};
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
@@ -18,7 +17,7 @@ const CAUGHT_SHARE: usize = 4;
 /// A file that is open, but not yet being read.
 pub(super) struct Caught {
     path: String,
-    pub(super) file: Arc<File>,
+    pub(super) file: File,
     since: Instant,
 }
 
@@ -45,7 +44,7 @@ impl Watcher {
             }
             match FoundFile::open_at(path, confinement).and_then(identified) {
                 Ok((id, file)) => {
-                    let caught = Caught { path: first_path.to_owned(), file: Arc::new(file), since };
+                    let caught = Caught { path: first_path.to_owned(), file, since };
                     self.caught.entry(id).or_insert(caught);
                     true
                 }
@@ -67,8 +66,9 @@ impl Watcher {
         for (id, Caught { path, file, .. }) in &self.caught {
             match file.metadata() {
                 Ok(metadata) => {
-                    let caught = Some(Arc::clone(file));
-                    found.entry(*id).or_insert_with(|| FoundFile { caught, ..FoundFile::new(path, &metadata) });
+                    found
+                        .entry(*id)
+                        .or_insert_with(|| FoundFile { has_name: false, ..FoundFile::new(path, &metadata) });
                 }
                 Err(error) => self.job.note(&format!("{path}: {error}")),
             }
@@ -81,14 +81,13 @@ impl Watcher {
         for (id, caught) in std::mem::take(&mut self.caught) {
             let Some(file) = found.get(&id).filter(|_| !self.open.contains_key(&id)) else { continue };
             let is_marked = self.positions.get(id).is_some();
-            let has_name = file.caught.is_none();
-            if has_name && is_marked && !self.is_changed(id, file) {
+            if file.has_name && is_marked && !self.is_changed(id, file) {
                 continue;
             }
             let is_twin = self.seen.get(&id).is_some_and(|seen| matches!(seen.obstacle, Some(Obstacle::Twin(_))));
             if now - caught.since < GONE_AFTER {
                 self.caught.insert(id, caught);
-            } else if !has_name && !is_marked && !is_twin && file.size > 0 {
+            } else if !file.has_name && !is_marked && !is_twin && file.size > 0 {
                 self.report(Gap { path: caught.path, offset: 0, bytes: file.size, found: self.seconds() });
             }
         }
@@ -101,6 +100,5 @@ fn is_of_editor(path: &str) -> bool {
 }
 
 fn identified(file: File) -> io::Result<(FileId, File)> {
-    let metadata: fs::Metadata = file.metadata()?;
-    Ok((FileId::of(&metadata), file))
+    Ok((FileId::of(&file.metadata()?), file))
 }

@@ -6,7 +6,6 @@ use std::fs::{self, File, Metadata};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::DirEntryExt;
 use std::path::{Component, Path, PathBuf};
-use std::sync::Arc;
 
 use glob::{MatchOptions, Pattern};
 use vigil_ingest::{Confinement, Spec};
@@ -36,14 +35,14 @@ pub(super) struct FoundFile {
     pub(super) log: Option<String>,
     /// No glob matches it, so only the part that rotation left unread is read.
     pub(super) outside: bool,
-    /// Set if it has lost its name since it was opened.
-    pub(super) caught: Option<Arc<File>>,
+    /// Otherwise it was caught, and has lost its name since.
+    pub(super) has_name: bool,
 }
 
 impl FoundFile {
     pub(super) fn new(path: &str, metadata: &Metadata) -> FoundFile {
         let size = metadata.len();
-        FoundFile { path: path.to_owned(), size, written: written(metadata), log: None, outside: false, caught: None }
+        FoundFile { path: path.to_owned(), size, written: written(metadata), log: None, outside: false, has_name: true }
     }
 
     pub(super) fn open_at(path: &str, confinement: Option<&Confinement>) -> io::Result<File> {

@@ -74,15 +74,14 @@ impl Others for Present<'_> {
     }
 
     fn holder(&self, path: &str) -> Option<FileId> {
-        self.found.iter().find(|(_, file)| file.path == path && file.caught.is_none()).map(|(id, _)| *id)
+        self.found.iter().find(|(_, file)| file.path == path && file.has_name).map(|(id, _)| *id)
     }
 
     fn handle(&self, id: FileId) -> io::Result<File> {
         if let Some(follow) = self.watcher.open.get(&id) {
             return follow.content().file.try_clone();
         }
-        let file = self.watcher.handle_of(self.found.get(&id).ok_or(io::ErrorKind::NotFound)?)?;
-        if FileId::of(&file.metadata()?) == id { Ok(file) } else { Err(io::ErrorKind::NotFound.into()) }
+        self.watcher.handle_of(id, self.found.get(&id).ok_or(io::ErrorKind::NotFound)?)
     }
 }
 
@@ -136,11 +135,14 @@ impl Watcher {
         self.note_logs(found, from_end);
     }
 
-    pub(super) fn handle_of(&self, file: &FoundFile) -> io::Result<File> {
-        match &file.caught {
-            Some(caught) => caught.try_clone(),
-            None => FoundFile::open_at(&file.path, self.job.source().spec.confinement.as_ref()),
+    /// Opens a found file. It counts as not found if another one has got its path since.
+    pub(super) fn handle_of(&self, id: FileId, found: &FoundFile) -> io::Result<File> {
+        // A caught file may have lost its name, and must still be opened before its copy.
+        if let Some(caught) = self.caught.get(&id) {
+            return caught.file.try_clone();
         }
+        let file = FoundFile::open_at(&found.path, self.job.source().spec.confinement.as_ref())?;
+        if FileId::of(&file.metadata()?) == id { Ok(file) } else { Err(io::ErrorKind::NotFound.into()) }
     }
 
     fn report_problems(&mut self) {
@@ -160,23 +162,23 @@ impl Watcher {
     fn skip_old(&mut self, found: &Files) {
         for (id, file) in found {
             if self.positions.get(*id).is_none() {
-                self.mark_end(file, |_| true);
+                self.mark_end(*id, file, |_| true);
             }
         }
     }
 
     /// Opens an account for each log that is still empty, so that it is missed if it goes away.
     fn mark_empty_logs(&mut self, found: &Files) {
-        for (id, file) in found.iter().filter(|(_, file)| file.size == 0 && file.caught.is_none()) {
+        for (id, file) in found.iter().filter(|(_, file)| file.size == 0 && file.has_name) {
             if self.positions.get(*id).is_none() && self.positions.logs().has(&file.path) {
-                self.mark_end(file, Mark::is_empty);
+                self.mark_end(*id, file, Mark::is_empty);
             }
         }
     }
 
     /// Puts the position at the end of a file, if that mark is wanted.
-    fn mark_end(&mut self, found: &FoundFile, is_wanted: impl Fn(&Mark) -> bool) {
-        let mark = self.handle_of(found).and_then(|file| {
+    fn mark_end(&mut self, id: FileId, found: &FoundFile, is_wanted: impl Fn(&Mark) -> bool) {
+        let mark = self.handle_of(id, found).and_then(|file| {
             Mark::at_end(Content { file: &file, packed: input::is_packed(&file)? }, &found.path, self.seconds())
         });
         match mark {
@@ -236,7 +238,8 @@ impl Watcher {
             return false;
         }
         // Errors are reported when the file is opened again.
-        let replaced = self.handle_of(file).and_then(|open| self.positions.notice_replacement(id, &open, &file.path));
+        let replaced =
+            self.handle_of(id, file).and_then(|open| self.positions.notice_replacement(id, &open, &file.path));
         let is_replaced = matches!(replaced, Ok(true));
         // Only scans have looked at a closed file, so it must have been quiet for longer.
         let was_quiet = self.seen.get(&id).is_some_and(|seen| self.now() - seen.changed >= COPIED_WITHIN);
@@ -320,7 +323,7 @@ impl Watcher {
         // A rotated file has the first claim to a position, and a plain one is the original of a compressed one.
         turns.sort_by_key(|(_, file, is_awaited)| {
             let is_packed = names::is_packed(&file.path);
-            let is_rotated = is_packed || *is_awaited || file.outside || file.log.is_some() || file.caught.is_some();
+            let is_rotated = is_packed || *is_awaited || file.outside || file.log.is_some() || !file.has_name;
             (!is_rotated, is_packed)
         });
         for (id, file, is_awaited) in turns {
@@ -389,14 +392,10 @@ impl Watcher {
 
     /// Opens a file. It `is_awaited` if it may be the copy of a missing one, and then has no time to settle.
     fn open_file(&mut self, id: FileId, found: &FoundFile, files: &Files, is_awaited: bool) -> io::Result<Outcome> {
-        // A caught file may have lost its name since the scan found it, and must still be opened before its copy.
-        let file = match self.caught.get(&id) {
-            Some(caught) => caught.file.try_clone()?,
-            None => self.handle_of(found)?,
+        let file = match self.handle_of(id, found) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Outcome::Undecided),
+            file => file?,
         };
-        if FileId::of(&file.metadata()?) != id {
-            return Ok(Outcome::Undecided);
-        }
         self.positions.notice_replacement(id, &file, &found.path)?;
         let mark = self.positions.get(id).filter(|mark| !mark.is_empty());
         let packed = mark.map_or_else(|| input::is_packed(&file), |mark| Ok(mark.packed))?;
@@ -466,7 +465,7 @@ impl Watcher {
         let begins = start.at == 0;
         tracing::debug!(source = self.job.source().spec.name, path = file.path, offset = start.at, "following a file");
         let mut follow = Follow::new(start, &file.path, &self.job, &mut self.gather)?;
-        follow.found = !file.outside && file.caught.is_none();
+        follow.found = !file.outside && file.has_name;
         // A copy continues its original, not a predecessor.
         follow.is_new = original.is_none() && (self.first || begins);
         if let Some(original) = original {
@@ -569,7 +568,7 @@ impl Watcher {
         for (id, file) in found {
             let size = file.size;
             let written = file.written;
-            let has_name = file.caught.is_none();
+            let has_name = file.has_name;
             if !file.outside {
                 self.positions.seen(*id, seconds);
             }
