@@ -40,7 +40,7 @@ pub(super) struct Arrivals {
 #[derive(Default)]
 pub(super) struct News {
     /// Closed files that were written to.
-    pub(super) woken: Vec<String>,
+    pub(super) woken: Vec<(FileId, String)>,
     /// Closed files that were deleted without another write.
     pub(super) deleted_untouched: Vec<FileId>,
     /// New files and directories that left before they were opened.
@@ -191,7 +191,7 @@ impl Arrivals {
         let Some((id, path)) = self.sleepers.remove(&watch) else { return };
         self.untouched.remove(&id);
         if flags.contains(ReadFlags::MODIFY) {
-            news.woken.push(path);
+            news.woken.push((id, path));
             news.calls_for_scan = true;
         } else {
             news.deleted_untouched.push(id);

@@ -1,6 +1,6 @@
 //! Holds files open from the first notice of them until a scan has dealt with them, which may be after their deletion.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::sync::atomic::Ordering;
 use std::time::Instant;
@@ -8,7 +8,7 @@ use std::time::Instant;
 use super::find::{Files, FoundFile};
 use super::gap::Gap;
 use super::mark::{FileId, Stage};
-use super::scan::Obstacle;
+use super::scan::{Obstacle, QUIET_FOR};
 use super::{GONE_AFTER, Watcher};
 
 /// Caught files take at most one descriptor for this many that the source may read at once.
@@ -35,6 +35,12 @@ impl Watcher {
                 self.report(Gap { path, offset: 0, bytes: 0, found: self.seconds() });
             }
         }
+        for (id, path) in &news.woken {
+            // This is as prompt as a look at an open file. The scan deals with any error.
+            if let Ok(metadata) = fs::metadata(path) {
+                self.is_replaced(*id, &FoundFile::new(path, &metadata), QUIET_FOR);
+            }
+        }
         let room = self.open_max.load(Ordering::Relaxed).div_ceil(CAUGHT_SHARE);
         let since = self.now();
         let confinement = self.job.source().spec.confinement.as_ref();
@@ -52,7 +58,7 @@ impl Watcher {
                 Err(error) => error.kind() != ErrorKind::NotFound,
             }
         };
-        for path in &news.woken {
+        for (_, path) in &news.woken {
             catch(path, path);
         }
         // What rotation makes is a copy, or was open under its earlier name.

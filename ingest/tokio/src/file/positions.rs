@@ -162,19 +162,14 @@ impl Positions {
         self.truncated.iter()
     }
 
-    /// Returns whether another file, or other content, has taken the id of a known one. If so, records that, since a
-    /// copy may appear.
-    pub(super) fn notice_replacement(&mut self, id: FileId, file: &File, path: &str) -> io::Result<bool> {
+    /// Returns whether another file, or other content, has taken the id of a known one.
+    pub(super) fn is_replaced(&self, id: FileId, file: &File, path: &str) -> io::Result<bool> {
         let Some(mark) = self.get(id) else { return Ok(false) };
         let is_stranger = path != mark.path && !self.logs.may_be_rotated(path, &mark.path);
         // Equal content does not show that a reused inode is the same file.
         let is_in_doubt = mark.is_empty() || mark.stage == Stage::Closed && mark.written != 0;
         let is_other = is_stranger && is_in_doubt && written(&file.metadata()?) != mark.written;
-        let is_replaced = is_other || !mark.is_of(file)?;
-        if is_replaced {
-            self.truncated(id);
-        }
-        Ok(is_replaced)
+        Ok(is_other || !mark.is_of(file)?)
     }
 
     pub(super) fn set_stage(&mut self, id: FileId, stage: Stage) {

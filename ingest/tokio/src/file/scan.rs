@@ -19,7 +19,9 @@ use super::{SCAN, Watcher, names};
 pub(super) const COPIED_WITHIN: Duration = Duration::from_secs(300);
 
 /// A file that was watched, and did not grow for this long before it was truncated, counts as read to its end.
-const QUIET_FOR: Duration = Duration::from_secs(1);
+pub(super) const QUIET_FOR: Duration = Duration::from_secs(1);
+/// The same for a file at which only scans have looked.
+const UNWATCHED_QUIET_FOR: Duration = Duration::from_secs(300);
 
 /// Maximum time a file waits for its predecessor to be read to its end.
 const BEFORE_WITHIN: Duration = Duration::from_secs(5);
@@ -216,7 +218,7 @@ impl Watcher {
         for (id, file) in found {
             match self.open.get(id) {
                 None if self.has_id_of_missing_empty_file(*id, file) => self.positions.truncated(*id),
-                None => drop(self.is_replaced(*id, file)),
+                None => drop(self.is_replaced(*id, file, UNWATCHED_QUIET_FOR)),
                 Some(rotated) if rotated.log() != file.path => self.close_if_replaced(*id, file),
                 Some(_) => {}
             }
@@ -230,25 +232,21 @@ impl Watcher {
         })
     }
 
-    /// Returns whether a file differs from the one that was read. If so, the old one is remembered only for matching
-    /// copies.
-    fn is_replaced(&mut self, id: FileId, file: &FoundFile) -> bool {
-        let Some(stage) = self.positions.get(id).map(|mark| mark.stage) else { return false };
-        if !self.is_changed(id, file) {
-            return false;
-        }
+    /// Returns whether a closed file differs from the one that was read. If so, the old one is remembered only for
+    /// matching copies. It counts as read to its end if it had not been written to for the time `quiet`.
+    pub(super) fn is_replaced(&mut self, id: FileId, file: &FoundFile, quiet: Duration) -> bool {
+        let Some(mark) = self.positions.get(id).filter(|_| self.is_changed(id, file)) else { return false };
+        let was_quiet = |seen: &Seen| self.job.now().0 - seen.written >= quiet.as_nanos() as i64;
+        let was_read = self.seen.get(&id).is_some_and(|seen| seen.size == mark.at && was_quiet(seen));
+        let is_over = mark.stage == Stage::Live && was_read && self.is_attentive();
         // Errors are reported when the file is opened again.
-        let replaced =
-            self.handle_of(id, file).and_then(|open| self.positions.notice_replacement(id, &open, &file.path));
-        let is_replaced = matches!(replaced, Ok(true));
-        // Only scans have looked at a closed file, so it must have been quiet for longer.
-        let was_quiet = self.seen.get(&id).is_some_and(|seen| self.now() - seen.changed >= COPIED_WITHIN);
-        let was_read = stage == Stage::Live && was_quiet && self.is_attentive();
-        if is_replaced && was_read {
-            let latest = self.positions.displaced().next_back().cloned();
-            latest.iter().for_each(|mark| self.positions.move_to_stage(mark, Stage::Rotated));
+        let replaced = self.handle_of(id, file).and_then(|open| self.positions.is_replaced(id, &open, &file.path));
+        let Ok(true) = replaced else { return false };
+        if is_over {
+            self.positions.set_stage(id, Stage::Rotated);
         }
-        is_replaced
+        self.positions.truncated(id);
+        true
     }
 
     /// Assigns files that were rotated before being read to their logs.
@@ -303,7 +301,7 @@ impl Watcher {
     /// systems reuse inodes.
     fn close_if_replaced(&mut self, id: FileId, file: &FoundFile) {
         let is_truncated = self.open.get(&id).is_some_and(Follow::is_truncated);
-        if (is_truncated || self.is_replaced(id, file))
+        if (is_truncated || self.is_replaced(id, file, UNWATCHED_QUIET_FOR))
             && let Some(mut follow) = self.open.remove(&id)
         {
             follow.finish(&self.job, &mut self.gather);
@@ -396,7 +394,9 @@ impl Watcher {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Outcome::Undecided),
             file => file?,
         };
-        self.positions.notice_replacement(id, &file, &found.path)?;
+        if self.positions.is_replaced(id, &file, &found.path)? {
+            self.positions.truncated(id);
+        }
         let mark = self.positions.get(id).filter(|mark| !mark.is_empty());
         let packed = mark.map_or_else(|| input::is_packed(&file), |mark| Ok(mark.packed))?;
         let is_incomplete = packed && !self.is_settled(id, found);

@@ -195,6 +195,20 @@ impl Scene {
 }
 
 #[test]
+fn a_quiet_log_that_is_emptied_soon_after_a_start_leaves_no_gap() {
+    for seconds_down in [0, 600] {
+        let mut scene = Scene::new();
+        scene.write("app.log", lines(0..20));
+        scene.start(scene.spec("app.log"));
+        scene.reader.stop();
+        scene.reader.run_for(seconds_down);
+        scene.start(scene.spec("app.log"));
+        scene.write("app.log", "");
+        assert_eq!(scene.finish(), (20, 0), "{seconds_down}");
+    }
+}
+
+#[test]
 fn a_name_that_is_not_utf_8_does_not_keep_other_files_from_being_read() {
     let mut scene = Scene::new();
     scene.write("app.log", lines(0..20));
