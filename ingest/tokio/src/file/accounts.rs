@@ -8,9 +8,10 @@ use std::time::{Duration, Instant};
 use vigil_ingest::Writer;
 
 use super::Watcher;
-use super::find::{Files, FoundFile};
+use super::find::{self, Files, FoundFile};
 use super::follow::Follow;
 use super::gap::Gap;
+use super::input::{self, Content, Likeness};
 use super::mark::{FileId, Mark, Stage};
 use super::scan::COPIED_WITHIN;
 
@@ -78,7 +79,7 @@ impl Watcher {
             if now - since < patience {
                 self.missing.insert(key, since);
             } else {
-                self.close_account(&mark);
+                self.close_account(&mark, found);
             }
         }
     }
@@ -97,16 +98,31 @@ impl Watcher {
         }
     }
 
-    fn close_account(&mut self, mark: &Mark) {
+    fn close_account(&mut self, mark: &Mark, found: &Files) {
         let is_followed = self.positions.logs().has(&mark.path) || self.globs.match_file(&mark.path);
         let is_unchanged = self.positions.get(mark.id) == Some(mark) && self.arrivals.is_untouched(mark.id);
-        if is_followed
-            && !is_unchanged
-            && let Some(gap) = Gap::left_by(mark, self.seconds())
-        {
-            self.report(gap);
+        if is_followed && !is_unchanged && mark.may_have_more() {
+            let size = self.size_in_olddir(mark, found).unwrap_or(0).max(mark.size);
+            self.report(Gap::left_by(&Mark { size, ..mark.clone() }, self.seconds()));
         }
         self.positions.move_to_stage(mark, Stage::Closed);
+    }
+
+    /// Measures a missing file that rotation has put into a directory in or beside its own. No glob names that, so its
+    /// lines are not stored. An error only leaves the size unknown.
+    fn size_in_olddir(&self, mark: &Mark, found: &Files) -> Option<u64> {
+        let logs = self.positions.logs();
+        let directories = find::directories_near(logs.directory(&mark.path)?);
+        let files = directories.flat_map(|directory| {
+            find::within(&directory, |name, _| logs.may_be_rotated(&format!("{directory}/{name}"), &mark.path))
+        });
+        let mut unknown = files.filter(|(id, other)| !found.contains_key(id) && other.written >= mark.written);
+        unknown.find_map(|(id, other)| {
+            let file = self.handle_of(id, &other).ok()?;
+            let content = Content { file: &file, packed: input::is_packed(&file).ok()? };
+            let is_same = if mark.is_empty() { id == mark.id } else { content.compare(mark).ok()? == Likeness::Copy };
+            if is_same { content.length().ok() } else { None }
+        })
     }
 
     pub(super) fn report(&mut self, gap: Gap) {

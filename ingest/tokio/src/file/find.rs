@@ -20,6 +20,9 @@ use crate::open_confined;
 const OPTIONS: MatchOptions =
     MatchOptions { case_sensitive: true, require_literal_separator: true, require_literal_leading_dot: true };
 
+/// Maximum number of directories in which a missing file is looked for.
+const NEAR_MAX: usize = 128;
+
 /// Files by id, so that one with several names is read once.
 pub(super) type Files = BTreeMap<FileId, FoundFile>;
 
@@ -242,6 +245,14 @@ pub(super) fn within(directory: &str, is_wanted: impl Fn(&str, u64) -> bool) -> 
         }
     }
     found
+}
+
+/// Yields the directories in `directory`, and then those beside it.
+pub(super) fn directories_near(directory: &str) -> impl Iterator<Item = String> {
+    let parents = Path::new(directory).ancestors().take(2);
+    let entries = parents.flat_map(fs::read_dir).flatten().flatten();
+    let directories = entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
+    directories.take(NEAR_MAX).filter_map(|entry| entry.path().into_os_string().into_string().ok())
 }
 
 /// Returns whether the path leads to a file, which is now among the found ones.

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use vigil_model::Value;
 
-use super::mark::{Mark, Stage};
+use super::mark::Mark;
 use super::origin::PATH;
 
 /// What is missing of a log: everything from an offset in one of its files up to the next file that was read.
@@ -13,30 +13,23 @@ use super::origin::PATH;
 pub(super) struct Gap {
     pub(super) path: String,
     pub(super) offset: u64,
-    /// How many bytes were seen there and not stored. Whether more were written afterwards is unknown.
+    /// How many bytes are known to have been there and are not stored. There may have been more.
     pub(super) bytes: u64,
     /// When it was found, in seconds since 1970.
     pub(super) found: i64,
 }
 
 impl Gap {
-    /// Returns the gap that a file leaves when it is gone for good, unless it was read to its end.
-    pub(super) fn left_by(mark: &Mark, now: i64) -> Option<Gap> {
-        let bytes = mark.unread_bytes();
-        let has_more = match mark.stage {
-            Stage::Unrecorded | Stage::Closed => false,
-            _ if mark.packed => !mark.done,
-            Stage::Live => true,
-            Stage::Rotated => bytes > 0,
-        };
+    /// Returns the gap that a file leaves when it is gone for good.
+    pub(super) fn left_by(mark: &Mark, now: i64) -> Gap {
         let offset = mark.waiting.first().map_or(mark.at, |(from, _)| *from);
-        has_more.then(|| Gap { path: mark.path.clone(), offset, bytes, found: now })
+        Gap { path: mark.path.clone(), offset, bytes: mark.unread_bytes(), found: now }
     }
 
-    /// Returns the fields of the event that records the gap.
-    pub(super) fn fields<'g>(&'g self, message: &'g str) -> [(&'static str, Value<'g>); 7] {
+    /// Returns the fields of the event that records the gap. An unknown size is left out.
+    pub(super) fn fields<'g>(&'g self, message: &'g str) -> Vec<(&'static str, Value<'g>)> {
         let number = |bytes: u64| Value::Int(bytes.try_into().unwrap_or(i64::MAX));
-        [
+        let mut fields = vec![
             ("event.action", Value::Str(if self.bytes > 0 { "gap" } else { "possible_gap" })),
             ("event.dataset", Value::Str("file.problem")),
             ("file.lost", number(self.bytes)),
@@ -44,7 +37,9 @@ impl Gap {
             (PATH, Value::Str(&self.path)),
             ("log.offset", number(self.offset)),
             ("message", Value::Str(message)),
-        ]
+        ];
+        fields.retain(|(name, _)| *name != "file.lost" || self.bytes > 0);
+        fields
     }
 }
 

@@ -172,6 +172,7 @@ fn gap(file: &File, from: u64, size: u64, recent: &mut Vec<u8>, blank: &mut u64)
 }
 
 /// How a file compares with another one that has the same start.
+#[derive(PartialEq)]
 pub(super) enum Likeness {
     /// It contains everything that was read from the other file.
     Copy,

@@ -59,6 +59,10 @@ impl Logs {
         self.0.contains_key(path)
     }
 
+    pub(super) fn directory(&self, path: &str) -> Option<&str> {
+        Some(&self.0.get(path)?.directory)
+    }
+
     /// Returns whether `path` is the name of a rotated file of a log next to it.
     pub(super) fn has_rotated(&self, path: &str) -> bool {
         // A rotated name begins like its log's, up to the first separator.

@@ -175,6 +175,16 @@ impl Mark {
         self.head.length == 0 && self.at == 0
     }
 
+    /// Returns whether the file may have text that is not stored.
+    pub(super) fn may_have_more(&self) -> bool {
+        match self.stage {
+            Stage::Unrecorded | Stage::Closed => false,
+            _ if self.packed => !self.done,
+            Stage::Live => true,
+            Stage::Rotated => self.unread_bytes() > 0,
+        }
+    }
+
     /// Returns how many of the bytes that were seen are not stored.
     pub(super) fn unread_bytes(&self) -> u64 {
         self.size.saturating_sub(self.at) + self.waiting.iter().map(|(from, to)| to - from).sum::<u64>()

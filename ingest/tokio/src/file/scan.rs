@@ -232,7 +232,7 @@ impl Watcher {
         })
     }
 
-    /// Returns whether a closed file differs from the one that was read. If so, the old one is remembered only for
+    /// Returns whether a file differs from the one that was read. If so, the old one is remembered only for
     /// matching copies. It counts as read to its end if it had not been written to for the time `quiet`.
     pub(super) fn is_replaced(&mut self, id: FileId, file: &FoundFile, quiet: Duration) -> bool {
         let Some(mark) = self.positions.get(id).filter(|_| self.is_changed(id, file)) else { return false };

@@ -104,16 +104,20 @@ fn a_file_that_comes_and_goes_while_the_reader_is_held_up_leaves_a_gap() {
 }
 
 #[test]
-fn a_log_that_is_moved_out_of_reach_leaves_one_gap() {
+fn a_log_that_is_moved_to_an_unlisted_olddir_leaves_one_gap_with_its_size() {
     let steps = [Step::Write(0, 1), Step::Poll(1), Step::Stop, WRITE, ROTATE, WRITE];
-    // The second line was still waiting for a stack trace.
-    assert_eq!(outcome(Method::Create, Compress::Never, OldDir::Unlisted, &steps), (21, vec![(61, 66)]));
+    for method in [Method::Create, Method::CopyTruncate] {
+        for compress in [Compress::Never, Compress::AtOnce] {
+            // The second line was still waiting for a stack trace.
+            assert_eq!(outcome(method, compress, OldDir::Unlisted, &steps), (21, vec![(61, 1_608)]));
+        }
+    }
 }
 
 #[test]
 fn a_busy_log_that_is_truncated_without_a_copy_in_reach_leaves_a_gap_and_a_quiet_one_does_not() {
     let busy = [Step::Write(0, 1), Step::Poll(2), WRITE, ROTATE];
-    assert_eq!(outcome(Method::CopyTruncate, Compress::Never, OldDir::Unlisted, &busy), (20, vec![(127, 0)]));
+    assert_eq!(outcome(Method::CopyTruncate, Compress::Never, OldDir::Unlisted, &busy), (20, vec![(127, 1_542)]));
     let quiet = [WRITE, Step::Wait(3), ROTATE];
     assert_eq!(outcome(Method::CopyTruncate, Compress::Never, OldDir::Unlisted, &quiet), (0, vec![]));
 }

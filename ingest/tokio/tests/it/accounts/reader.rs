@@ -60,6 +60,7 @@ impl Store {
             let number = |name| if let Some(Value::Int(number)) = record.get(name) { number as u64 } else { 0 };
             if text("event.dataset") == "file.problem" {
                 let path = text("log.file.path").to_owned();
+                assert_eq!(record.get("file.lost").is_some(), text("event.action") == "gap");
                 self.gaps.push(Gap { path, offset: number("log.offset"), bytes: number("file.lost"), reported: now });
             } else {
                 self.messages.push((text("message").to_owned(), now));
