@@ -135,6 +135,16 @@ fn a_pod_that_rotates_twice_before_the_first_look_is_read() {
     assert_eq!(outcome(Method::Create, Compress::Never, OldDir::None, &steps), (0, vec![]));
 }
 
+/// The notices of the file system are the same in both cases.
+#[test]
+fn a_file_that_is_gone_before_the_first_look_is_a_possible_gap_even_if_it_was_empty() {
+    for written in [0, 1] {
+        let rotate = Step::Rotate(1, usize::MAX);
+        let steps = [Step::StartPod, Step::Wait(12), rotate, Step::Write(1, written), Step::DeletePod(1)];
+        assert_eq!(outcome(Method::Create, Compress::Never, OldDir::None, &steps), (written, vec![(0, 0)]));
+    }
+}
+
 #[test]
 fn an_idle_pod_that_is_deleted_leaves_no_gap() {
     let steps = [Step::StartPod, Step::Wait(400), Step::DeletePod(1)];

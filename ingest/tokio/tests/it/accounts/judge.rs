@@ -218,7 +218,8 @@ impl Case<'_> {
 
     fn no_gap_is_false(&self) -> Result<(), String> {
         for gap in &self.gaps {
-            if !(0..self.writer.generations.len()).any(|file| self.explains(file, gap)) {
+            let is_explained = (0..self.writer.generations.len()).any(|file| self.explains(file, gap));
+            if !is_explained && !self.is_of_an_unseen_successor(gap) {
                 return Err(format!("nothing was lost: {gap:?}"));
             }
         }
@@ -226,6 +227,24 @@ impl Case<'_> {
             return Err(format!("more gaps than files: {:?}", self.gaps));
         }
         Ok(())
+    }
+
+    /// Whether the writer never opened the last file, but that came and went before the reader could see it empty.
+    fn is_of_an_unseen_successor(&self, gap: &Gap) -> bool {
+        let last = self.writer.generations.last().unwrap();
+        let is_unseen = |(created, deleted)| gap.reported >= deleted && self.polls(created..deleted) < POLLS_TO_SEE;
+        (gap.offset, gap.bytes) == (0, 0) && last.succeeded.zip(last.deleted).is_some_and(is_unseen)
+    }
+
+    /// Whether the reader has watched the file stay quiet for seconds, up to its truncation and a little longer.
+    fn is_seen_quiet_until_truncated(&self, file: usize) -> bool {
+        let Some(truncated) = self.writer.generations[file].rotated else { return false };
+        let watch = truncated.saturating_sub(4_000)..truncated + 500;
+        let last_line = self.writer.lines.iter().rfind(|line| line.file == file);
+        self.writer.style.method == Method::CopyTruncate
+            && last_line.is_some_and(|line| line.written < watch.start)
+            && watch.step_by(500).all(|time| self.polls(time..time + 500) >= POLLS_TO_SEE && !self.is_down_at(time))
+            && !self.is_down_at(truncated)
     }
 
     /// Whether the reader knew nothing of the file's text, and so cannot recognise it although it was read.
@@ -260,14 +279,20 @@ impl Case<'_> {
             let until = generation.rotated.unwrap_or(u64::MAX);
             lines().any(|line| line.missed_the_copy) || self.polls(copied..until) > 0
         });
-        let Some(departure) = self.departure(generation).or(generation.rotated.filter(|_| is_written_after_copy))
+        let Some(departure) = generation.rotated.filter(|_| is_written_after_copy).or(self.departure(generation))
         else {
             return false;
         };
         let is_lost = |line: &&Line| line.bytes.start >= gap.offset && self.times(line).is_empty();
         let lost: u64 = lines().filter(is_lost).map(|line| line.bytes.end - line.bytes.start).sum();
+        if gap.reported < departure {
+            return false;
+        }
         if gap.offset > generation.length || gap.bytes > lost && !self.follows_a_kill(gap) {
             return false;
+        }
+        if self.is_seen_quiet_until_truncated(file) && !self.follows_a_kill(gap) {
+            return lost > 0;
         }
         let last_change = lines().map(|line| line.written).fold(departure, u64::max);
         let is_unobserved = self.writer.style.method == Method::CopyTruncate

@@ -92,6 +92,8 @@ pub(super) struct Generation {
     is_being_copied: bool,
     pub(super) copied: Option<u64>,
     pub(super) rotated: Option<u64>,
+    /// When the next file was created. That becomes a generation once the writer opens it.
+    pub(super) succeeded: Option<u64>,
     pub(super) deleted: Option<u64>,
 }
 
@@ -301,6 +303,7 @@ impl World {
                 Action::CopyHalf(..) => current.is_being_copied = true,
                 Action::CopyRest(..) => current.copied = Some(now),
                 Action::Rename(from, _) if from == writer.log => current.rotated = Some(now),
+                Action::Create(_) => current.succeeded = Some(now),
                 Action::Truncate(_) | Action::Reopen => {
                     current.rotated.get_or_insert(now);
                     writer.file = Some(open(&writer.log));
