@@ -5,7 +5,7 @@ use std::ffi::OsStr;
 use std::fs::{self, File, Metadata};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::DirEntryExt;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use glob::{MatchOptions, Pattern};
 use vigil_ingest::{Confinement, Spec};
@@ -85,24 +85,11 @@ impl Glob {
             Pattern::new(&path.to_string_lossy())
                 .map_err(|source| SourceError::Glob { pattern: text.to_owned(), source })
         };
-        let path: PathBuf = Path::new(text).components().filter(|part| *part != Component::CurDir).collect();
-        let parts = path.iter().map(parse).collect::<Result<_, _>>()?;
-        Ok(Glob { text: text.to_owned(), whole: parse(path.as_os_str())?, parts })
-    }
-
-    /// Returns the deepest existing directory that all matches lie in, and the parts below it.
-    fn base(&self) -> (PathBuf, &[Pattern]) {
-        let mut base = PathBuf::new();
-        let mut parts = &self.parts[..];
-        while let [part, below @ ..] = parts
-            && !below.is_empty()
-            && is_literal(part)
-            && base.join(part.as_str()).is_dir()
-        {
-            base.push(part.as_str());
-            parts = below;
-        }
-        (base, parts)
+        // With a slash at its end, it matches no file.
+        let end = text.ends_with('/').then_some(OsStr::new(""));
+        let parts = Path::new(text).iter().filter(|part| *part != ".").chain(end);
+        let whole = parse(parts.clone().collect::<PathBuf>().as_os_str())?;
+        Ok(Glob { text: text.to_owned(), whole, parts: parts.map(parse).collect::<Result<_, _>>()? })
     }
 }
 
@@ -151,8 +138,7 @@ impl Globs {
         for glob in &self.paths {
             walk.has_file = false;
             let earlier_problems = walk.matches.problems.len();
-            let (base, parts) = glob.base();
-            walk.descend(&base, parts);
+            walk.descend(Path::new(""), &glob.parts);
             if !walk.has_file && walk.matches.problems.len() == earlier_problems {
                 walk.matches.unmatched.push(why_no_file(&glob.text));
             }
@@ -174,22 +160,28 @@ impl Walk<'_> {
     /// Adds what `parts` match below `path`. Returns whether `path` itself is a found file.
     fn descend(&mut self, path: &Path, parts: &[Pattern]) -> bool {
         let [part, below @ ..] = parts else { return self.add(path) };
-        (self.watch)(path);
-        if is_literal(part) {
-            let child = path.join(part.as_str());
-            if fs::symlink_metadata(&child).is_ok() {
-                self.descend(&child, below);
+        if part.as_str().contains(['*', '?', '[']) {
+            if let Err(error) = self.list(path, part, parts)
+                && !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
+            {
+                self.matches.problems.push(format!("{}: {error}", path.display()));
             }
-        } else if let Err(error) = self.list(path, part, parts)
-            && !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
-        {
-            self.matches.problems.push(format!("{}: {error}", path.display()));
+            return false;
+        }
+        let child = path.join(part.as_str());
+        // If the only directory that can match is there already, no news is to be expected.
+        if below.is_empty() || !child.is_dir() {
+            (self.watch)(path);
+        }
+        if fs::symlink_metadata(&child).is_ok() {
+            self.descend(&child, below);
         }
         false
     }
 
     /// Descends into the entries that match `part`, the first of `parts`.
     fn list(&mut self, directory: &Path, part: &Pattern, parts: &[Pattern]) -> io::Result<()> {
+        (self.watch)(directory);
         let mut entries = fs::read_dir(Path::new(".").join(directory))?.collect::<io::Result<Vec<_>>>()?;
         entries.sort_by_cached_key(fs::DirEntry::file_name);
         let is_recursive = part.as_str() == "**";
@@ -216,10 +208,6 @@ impl Walk<'_> {
         self.has_file = self.has_file || is_added || path.is_file();
         is_added
     }
-}
-
-fn is_literal(part: &Pattern) -> bool {
-    !part.as_str().contains(['*', '?', '['])
 }
 
 fn why_no_file(pattern: &str) -> String {

@@ -243,6 +243,15 @@ fn two_stars_match_any_depth_but_no_hidden_directory() {
 }
 
 #[test]
+fn a_glob_that_ends_with_a_slash_matches_no_file() {
+    let mut scene = Scene::new();
+    scene.write("old.log", lines(0..1));
+    scene.start(scene.spec("*/"));
+    scene.write("new.log", lines(1..2));
+    assert_eq!(scene.finish(), (0, 0));
+}
+
+#[test]
 fn a_short_lived_file_is_read_however_its_glob_is_spelled() {
     for glob in ["*.log", "./*.log", ".//*.log"] {
         let mut scene = Scene::new();
