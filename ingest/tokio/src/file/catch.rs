@@ -1,7 +1,7 @@
 //! Holds files open from the first notice of them until a scan has dealt with them, which may be after their deletion.
 
 use std::fs::{self, File};
-use std::io::{self, ErrorKind};
+use std::io::ErrorKind;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
@@ -48,7 +48,7 @@ impl Watcher {
             if self.caught.len() >= room {
                 return false;
             }
-            match FoundFile::open_at(path, confinement).and_then(identified) {
+            match FoundFile::open_at(path, confinement).and_then(|file| Ok((FileId::of(&file.metadata()?), file))) {
                 Ok((id, file)) => {
                     let caught = Caught { path: first_path.to_owned(), file, since };
                     self.caught.entry(id).or_insert(caught);
@@ -103,8 +103,4 @@ impl Watcher {
 /// Whether an editor makes such a file for a moment while it saves another. Vim tries whether it may write `4913`.
 fn is_of_editor(path: &str) -> bool {
     ["~", ".swp", ".swx", "/4913"].iter().any(|ending| path.ends_with(ending))
-}
-
-fn identified(file: File) -> io::Result<(FileId, File)> {
-    Ok((FileId::of(&file.metadata()?), file))
 }

@@ -23,6 +23,8 @@ use crate::limits::CONTINUATION_MILLISECONDS;
 const PREAMBLE_BYTES: usize = 8 * 1024;
 /// Number of bytes at the start of a table from which its columns are learned again.
 const TABLE_HEAD_BYTES: u64 = 32 * 1024;
+/// How long pending lines wait for more of their event.
+const CONTINUATION: Duration = Duration::from_millis(CONTINUATION_MILLISECONDS);
 /// Idle time after which a file in a whole-file format counts as complete.
 const WHOLE_AFTER: Duration = Duration::from_secs(5);
 /// Idle time after which a line without a line feed counts as complete, as the last one of a crashed program is.
@@ -132,7 +134,7 @@ impl Follow {
             written_at_read: 0,
             rests: [at; 2],
             noted_rest: None,
-            ask: Some(last_read + continuation()),
+            ask: Some(last_read + CONTINUATION),
             found: true,
             found_until: last_read,
             is_new: true,
@@ -194,7 +196,7 @@ impl Follow {
         match self.input.next(&self.file, self.reading.fed(), self.reading.is_text(), self.reading.is_utf16())? {
             Next::Bytes(bytes) => {
                 self.last_read = gather.clock();
-                self.ask = Some(self.last_read + continuation());
+                self.ask = Some(self.last_read + CONTINUATION);
                 self.written_at_read = self.written();
                 self.extend_head(&bytes);
                 self.reading.feed(&bytes, gather, job.counts());
@@ -257,7 +259,7 @@ impl Follow {
         let now = gather.clock();
         if self.ask.is_some_and(|ask| ask <= now) && !self.is_awaited && !self.may_go_on_elsewhere(now) {
             self.reading.idle(gather);
-            self.ask = self.reading.awaits_part().then(|| now + continuation());
+            self.ask = self.reading.awaits_part().then(|| now + CONTINUATION);
         }
         let length = self.reading.fed();
         if self.rests[1] != length {
@@ -324,7 +326,7 @@ impl Follow {
         assert!(!self.reading.is_unfinished(), "a file goes on with another one before it is read itself");
         self.reading = reading.into_next_file(self.origin.decoder_config(job), self.reading.fed());
         self.last_read = now;
-        self.ask = Some(now + continuation());
+        self.ask = Some(now + CONTINUATION);
     }
 
     /// Records how far the file was read before it was truncated, so that a copy is read from there.
@@ -483,10 +485,6 @@ impl Follow {
         positions.put(Mark { done: self.done, waiting, prefix, size: size.unwrap_or(mark.size), stage, ..mark });
         Ok(())
     }
-}
-
-fn continuation() -> Duration {
-    Duration::from_millis(CONTINUATION_MILLISECONDS)
 }
 
 /// Returns the first bytes before `at`, from which the columns of a table are learned again.

@@ -3,11 +3,10 @@
 use std::fs::File;
 use std::io;
 
-use super::find::FoundFile;
+use super::Watcher;
+use super::find::{Files, FoundFile};
 use super::input::{Content, Likeness};
-use super::logs::Logs;
 use super::mark::{FileId, HEAD_BYTES, Mark, SECOND, Stage};
-use super::positions::Positions;
 use super::reading::Span;
 
 /// A copy is dated when it ends, which may be a little after the last write to its original.
@@ -23,23 +22,15 @@ pub(super) enum Activity {
     Old,
 }
 
-/// Which files still exist, for comparing an unknown one with them.
-pub(super) trait Others {
-    /// Returns whether the file was found by this scan.
-    fn is_found(&self, id: FileId) -> bool;
-    fn is_open(&self, id: FileId) -> bool;
-    /// Returns the file that now has this path.
-    fn holder(&self, path: &str) -> Option<FileId>;
-    fn handle(&self, id: FileId) -> io::Result<File>;
-}
-
 /// A file that has no position yet.
 pub(super) struct Unknown<'f> {
     pub(super) id: FileId,
     pub(super) found: &'f FoundFile,
     pub(super) content: Content<'f>,
     pub(super) activity: Activity,
-    pub(super) logs: &'f Logs,
+    pub(super) watcher: &'f Watcher,
+    /// The files that this scan has found.
+    pub(super) others: &'f Files,
 }
 
 /// How an unknown file relates to the known ones.
@@ -76,26 +67,27 @@ impl Start {
 }
 
 impl Unknown<'_> {
-    pub(super) fn relation(&self, positions: &Positions, others: &impl Others) -> io::Result<Relation> {
+    pub(super) fn relation(&self) -> io::Result<Relation> {
         let head = self.content.first_bytes(HEAD_BYTES)?;
-        let earlier = self.among_departed(&head, positions, others)?;
+        let earlier = self.among_departed(&head)?;
         if matches!(earlier, Relation::Continues(_)) {
             return Ok(earlier);
         }
-        Ok(match self.among_present(&head, positions, others)? {
+        Ok(match self.among_present(&head)? {
             Relation::Unrelated => earlier,
             relation => relation,
         })
     }
 
     fn is_rotated_from(&self, mark: &Mark) -> bool {
-        self.logs.may_be_rotated(&self.found.path, &mark.path)
+        self.watcher.positions.logs().may_be_rotated(&self.found.path, &mark.path)
     }
 
     /// Compares the file with those that are gone or were truncated, the longest first.
-    fn among_departed(&self, head: &[u8], positions: &Positions, others: &impl Others) -> io::Result<Relation> {
+    fn among_departed(&self, head: &[u8]) -> io::Result<Relation> {
+        let Watcher { positions, open, .. } = self.watcher;
         // A removed file that is still open may have more than its compressed copy, so it is read to its end first.
-        let is_present = |id| others.is_found(id) || self.content.packed && others.is_open(id);
+        let is_present = |id| self.others.contains_key(&id) || self.content.packed && open.contains_key(&id);
         let gone = positions.known().filter(|mark| !is_present(mark.id));
         // A truncated file that has the same content again was rewritten.
         let truncated = positions.displaced().rev().filter(|mark| mark.id != self.id || self.content.packed);
@@ -113,7 +105,7 @@ impl Unknown<'_> {
             };
             match likeness {
                 Likeness::Copy => return Ok(Relation::Continues(mark.clone())),
-                Likeness::Shorter if self.may_be_earlier_copy(head, mark, positions) => {
+                Likeness::Shorter if self.may_be_earlier_copy(head, mark) => {
                     relation = Relation::Precedes(mark.clone());
                 }
                 Likeness::Shorter | Likeness::Different => {}
@@ -143,18 +135,20 @@ impl Unknown<'_> {
     }
 
     /// The file is too short for a proof, so it must be no newer than the original, or that was truncated just now.
-    fn may_be_earlier_copy(&self, head: &[u8], mark: &Mark, positions: &Positions) -> bool {
+    fn may_be_earlier_copy(&self, head: &[u8], mark: &Mark) -> bool {
         let is_older = self.found.written <= mark.written + COPY_LAG;
-        let is_just_truncated = mark.stage != Stage::Closed && positions.displaced().any(|other| other == mark);
+        let is_just_truncated =
+            mark.stage != Stage::Closed && self.watcher.positions.displaced().any(|other| other == mark);
         self.is_rotated_from(mark) && (is_older || is_just_truncated && mark.begins_like(head))
     }
 
     /// Compares the file with those that still exist. One with a rotated name is compared even if it does not grow,
     /// because the original may be truncated much later, or never if the copy was made by hand.
-    fn among_present(&self, head: &[u8], positions: &Positions, others: &impl Others) -> io::Result<Relation> {
+    fn among_present(&self, head: &[u8]) -> io::Result<Relation> {
+        let Watcher { positions, open, .. } = self.watcher;
         let is_suspect = self.found.outside || self.found.log.is_some() || self.activity == Activity::Growing;
         let may_be_derived = |mark: &&Mark| {
-            is_suspect || self.content.packed && (self.is_rotated_from(mark) || !others.is_found(mark.id))
+            is_suspect || self.content.packed && (self.is_rotated_from(mark) || !self.others.contains_key(&mark.id))
         };
         let resembles = |mark: &&Mark| {
             let is_cut_short = head.len() < mark.head.length && self.is_rotated_from(mark);
@@ -164,14 +158,17 @@ impl Unknown<'_> {
         // Nothing may have been read yet of the log's current file.
         let logs = match &self.found.log {
             Some(log) => vec![log.as_str()],
-            None => self.logs.rotated_to(&self.found.path).collect(),
+            None => positions.logs().rotated_to(&self.found.path).collect(),
         };
-        let current = logs.into_iter().filter_map(|log| others.holder(log));
-        for id in resembling.chain(current) {
-            if id == self.id || !(others.is_found(id) || others.is_open(id)) {
-                continue;
-            }
-            let original = match others.handle(id) {
+        let holder = |log| self.others.iter().find(|(_, file)| file.path == log && file.has_name).map(|(id, _)| *id);
+        let current = logs.into_iter().filter_map(holder);
+        for id in resembling.chain(current).filter(|id| *id != self.id) {
+            let original = match (open.get(&id), self.others.get(&id)) {
+                (Some(follow), _) => follow.content().file.try_clone(),
+                (None, Some(found)) => self.watcher.handle_of(id, found),
+                (None, None) => continue,
+            };
+            let original = match original {
                 Ok(original) => original,
                 Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Relation::Unclear),
                 // The error is reported for that file, and the copy may be all that can be read.

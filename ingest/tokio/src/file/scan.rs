@@ -11,7 +11,7 @@ use super::follow::{Follow, Predecessor};
 use super::input::{self, Content};
 use super::logs::real_directory;
 use super::mark::{FileId, Mark, SECOND, Stage};
-use super::open::{Activity, Others, Relation, Start, Unknown};
+use super::open::{Activity, Relation, Start, Unknown};
 use super::reading::split_spans;
 use super::{SCAN, Watcher, names};
 
@@ -60,33 +60,6 @@ enum Outcome {
     Held(Obstacle),
 }
 
-/// The files that a scan has found, and those that are open.
-struct Present<'s> {
-    watcher: &'s Watcher,
-    found: &'s Files,
-}
-
-impl Others for Present<'_> {
-    fn is_found(&self, id: FileId) -> bool {
-        self.found.contains_key(&id)
-    }
-
-    fn is_open(&self, id: FileId) -> bool {
-        self.watcher.open.contains_key(&id)
-    }
-
-    fn holder(&self, path: &str) -> Option<FileId> {
-        self.found.iter().find(|(_, file)| file.path == path && file.has_name).map(|(id, _)| *id)
-    }
-
-    fn handle(&self, id: FileId) -> io::Result<File> {
-        if let Some(follow) = self.watcher.open.get(&id) {
-            return follow.content().file.try_clone();
-        }
-        self.watcher.handle_of(id, self.found.get(&id).ok_or(io::ErrorKind::NotFound)?)
-    }
-}
-
 impl Watcher {
     /// Scans for files and opens those with new data.
     pub(super) fn scan(&mut self) {
@@ -130,8 +103,11 @@ impl Watcher {
             follow.found = found.contains_key(&follow.id);
         }
         let from_end = std::mem::take(&mut self.from_end);
-        if from_end {
-            self.skip_old(found);
+        // The existing content of files that were never read is skipped, however late they are opened.
+        for (id, file) in found {
+            if from_end && self.positions.get(*id).is_none() {
+                self.mark_end(*id, file, |_| true);
+            }
         }
         self.positions.read_by(&self.globs);
         self.note_logs(found, from_end);
@@ -158,15 +134,6 @@ impl Watcher {
         }
         named.extend(self.gap_warning());
         self.job.counts().set_unread_paths((!named.is_empty()).then(|| named.join(", ")));
-    }
-
-    /// Skips the existing content of files that were never read, however late they are opened.
-    fn skip_old(&mut self, found: &Files) {
-        for (id, file) in found {
-            if self.positions.get(*id).is_none() {
-                self.mark_end(*id, file, |_| true);
-            }
-        }
     }
 
     /// Opens an account for each log that is still empty, so that it is missed if it goes away.
@@ -238,7 +205,8 @@ impl Watcher {
         let Some(mark) = self.positions.get(id).filter(|_| self.is_changed(id, file)) else { return false };
         let was_quiet = |seen: &Seen| self.job.now().0 - seen.written >= quiet.as_nanos() as i64;
         let was_read = self.seen.get(&id).is_some_and(|seen| seen.size == mark.at && was_quiet(seen));
-        let is_over = mark.stage == Stage::Live && was_read && self.is_attentive();
+        // A caught file has been written to since that scan.
+        let is_over = mark.stage == Stage::Live && was_read && !self.caught.contains_key(&id) && self.is_attentive();
         // Errors are reported when the file is opened again.
         let replaced = self.handle_of(id, file).and_then(|open| self.positions.is_replaced(id, &open, &file.path));
         let Ok(true) = replaced else { return false };
@@ -424,8 +392,8 @@ impl Watcher {
         found: &FoundFile,
         files: &Files,
     ) -> io::Result<Outcome> {
-        let unknown = Unknown { id, found, content, activity: self.activity(id, found), logs: self.positions.logs() };
-        let relation = unknown.relation(&self.positions, &Present { watcher: self, found: files })?;
+        let activity = self.activity(id, found);
+        let relation = Unknown { id, found, content, activity, watcher: self, others: files }.relation()?;
         // It may have been empty under its log's name.
         let log = found.log.clone().or_else(|| self.positions.get(id).map(|mark| mark.path.clone()));
         let is_wanted = log.is_some() || !found.outside;
@@ -566,9 +534,7 @@ impl Watcher {
         let now = self.now();
         let seconds = self.seconds();
         for (id, file) in found {
-            let size = file.size;
-            let written = file.written;
-            let has_name = file.has_name;
+            let FoundFile { size, written, has_name, .. } = *file;
             if !file.outside {
                 self.positions.seen(*id, seconds);
             }
