@@ -262,11 +262,19 @@ impl Positions {
         self.copies.insert(copy, first);
     }
 
-    /// Forgets the copies whose original is not held back. After a truncation, the same id stands for other text.
-    fn release_copies(&mut self) {
-        self.copies.retain(|_, original| {
-            self.held_back.get(&original.id).is_some_and(|(held, _)| held.opening == original.opening)
-        });
+    /// Returns whether an earlier position in the same text is held back. After a truncation, an id stands for another.
+    fn is_held(&self, mark: &Mark) -> bool {
+        self.held_back
+            .get(&mark.id)
+            .is_some_and(|(held, _)| held.opening == mark.opening && held.written <= mark.written)
+    }
+
+    /// Returns the known and the displaced marks as they were before the files that are held back got further.
+    fn durable_marks(&self) -> (BTreeMap<FileId, Mark>, Vec<Mark>) {
+        let mut known = self.known.clone();
+        known.extend(self.held_back.iter().map(|(id, (held, _))| (*id, held.clone())));
+        known.retain(|id, _| !self.copies.get(id).is_some_and(|original| self.is_held(original)));
+        (known, self.truncated.iter().filter(|mark| !self.is_held(mark)).cloned().collect())
     }
 
     /// Freezes the saved position of file `id` until [`Positions::release`], because one of its events continues in
@@ -293,19 +301,15 @@ impl Positions {
         let before = self.held_back.len();
         self.held_back.retain(|_, (_, held_for)| is_pending(*held_for));
         self.dirty |= self.held_back.len() != before;
-        self.release_copies();
+        self.copies = std::mem::take(&mut self.copies).into_iter().filter(|(_, mark)| self.is_held(mark)).collect();
     }
 
     /// Reverts to the state that a restart would load. Returns pairs of a file and the predecessor whose event it
     /// continues.
     pub(super) fn go_back(&mut self) -> Vec<(FileId, FileId)> {
-        self.release_copies();
-        let held_back = std::mem::take(&mut self.held_back);
-        let begun = held_back.iter().map(|(id, (_, next))| (*next, *id)).collect();
-        self.known.extend(held_back.into_iter().map(|(id, (mark, _))| (id, mark)));
-        self.known.retain(|id, _| !self.copies.contains_key(id));
+        (self.known, self.truncated) = self.durable_marks();
         self.copies.clear();
-        begun
+        std::mem::take(&mut self.held_back).into_iter().map(|(id, (_, next))| (next, id)).collect()
     }
 
     /// Saves the positions if they changed, replacing the old file atomically.
@@ -314,13 +318,11 @@ impl Positions {
             return Ok(());
         }
         self.forget();
-        let mut files: BTreeMap<&FileId, &Mark> = self.known.iter().collect();
-        files.extend(self.held_back.iter().map(|(id, (held, _))| (id, held)));
-        files.retain(|id, _| !self.copies.contains_key(id));
+        let (known, truncated) = self.durable_marks();
         let saved = Saved {
             globs: self.globs.clone(),
-            files: files.into_values().cloned().collect(),
-            truncated: self.truncated.clone(),
+            files: known.into_values().collect(),
+            truncated,
             logs: Some(self.logs.clone()),
             day_first: self.day_first,
             gaps: self.gaps.clone(),
