@@ -243,8 +243,8 @@ impl Case<'_> {
         let last_line = self.writer.lines.iter().rfind(|line| line.file == file);
         self.writer.style.method == Method::CopyTruncate
             && last_line.is_some_and(|line| line.written < watch.start)
-            && watch.step_by(500).all(|time| self.polls(time..time + 500) >= POLLS_TO_SEE && !self.is_down_at(time))
-            && !self.is_down_at(truncated)
+            && !self.is_down_near(truncated, POLLS_TO_SEE)
+            && watch.step_by(500).all(|time| self.polls(time..time + 500) >= POLLS_TO_SEE)
     }
 
     /// Whether the reader knew nothing of the file's text, and so cannot recognise it although it was read.
