@@ -141,7 +141,7 @@ struct Watcher {
     from_end: bool,
     /// No scan has run yet.
     first: bool,
-    saved: Instant,
+    next_save: Instant,
 }
 
 impl Watcher {
@@ -168,7 +168,7 @@ impl Watcher {
             pods: start_pods(&job),
             from_end,
             first: true,
-            saved: job.intake.instant(),
+            next_save: job.intake.instant(),
             job,
         }
     }
@@ -202,7 +202,7 @@ impl Watcher {
                 self.take_news();
                 continue;
             }
-            if self.now() - self.saved >= SAVE {
+            if self.next_save <= self.now() {
                 self.save();
             }
             if !busy {
@@ -369,7 +369,7 @@ impl Watcher {
     }
 
     fn save(&mut self) {
-        self.saved = self.now();
+        self.next_save = self.now() + SAVE;
         self.positions.sync_date_order(&self.job.source().decoder_config.dates);
         if let Err(error) = self.positions.save() {
             self.job.note(&format!("cannot save file positions: {error}"));

@@ -132,9 +132,11 @@ impl Positions {
         &self.logs
     }
 
-    /// Records that a log was found, or that another file now has its name.
-    pub(super) fn found_log(&mut self, path: &str, now: i64) {
-        self.dirty |= self.logs.found(path, now);
+    /// Records that a log was found, or that another file now has its name. Returns whether it is new or has moved.
+    pub(super) fn found_log(&mut self, path: &str, now: i64) -> bool {
+        let is_new = self.logs.found(path, now);
+        self.dirty |= is_new;
+        is_new
     }
 
     /// Returns the inodes of all known files.

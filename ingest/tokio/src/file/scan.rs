@@ -168,8 +168,9 @@ impl Watcher {
         // A log comes before its rotated files, which are no logs themselves.
         paths.sort_by_key(|path| path.len());
         for path in paths {
-            if !self.positions.logs().has_rotated(path) {
-                self.positions.found_log(path, since);
+            if !self.positions.logs().has_rotated(path) && self.positions.found_log(path, since) {
+                // After a crash, only this record would lead to its rotated files.
+                self.next_save = self.now();
             }
         }
     }
