@@ -56,7 +56,7 @@ fn of_logsql<'a>(pack: &StreamBatch<'a>) -> Option<Totals<'a>> {
     let names = [MESSAGE].into_iter().chain(message_names().filter(|name| *name != MESSAGE));
     let (message, with_message) = sole_source(summary, names)?;
     let lists = label(STREAM_FIELDS, pack)?;
-    if lists.values.iter().any(|list| Stream::of(list.as_str()).has_gained_fields()) {
+    if lists.values.iter().any(|list| Stream::of(list.and_then(|list| list.as_str())).has_gained_fields()) {
         return None;
     }
     let sources = label(SOURCE, pack)?;
