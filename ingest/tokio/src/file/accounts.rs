@@ -12,7 +12,7 @@ use super::find::{self, Files, FoundFile};
 use super::follow::Follow;
 use super::gap::Gap;
 use super::input::{self, Content, Likeness};
-use super::mark::{FileId, Mark, Stage};
+use super::mark::{FileId, HEAD_BYTES, Mark, Stage};
 use super::scan::COPIED_WITHIN;
 
 /// How long a file must be missing before it counts as gone. A scan can overlook one that is being renamed.
@@ -120,7 +120,12 @@ impl Watcher {
         unknown.find_map(|(id, other)| {
             let file = self.handle_of(id, &other).ok()?;
             let content = Content { file: &file, packed: input::is_packed(&file).ok()? };
-            let is_same = if mark.is_empty() { id == mark.id } else { content.compare(mark).ok()? == Likeness::Copy };
+            let is_same = if mark.is_empty() {
+                self.positions.get(id) == Some(mark)
+            } else {
+                mark.begins_like(&content.first_bytes(HEAD_BYTES).ok()?)
+                    && content.compare(mark).ok()? == Likeness::Copy
+            };
             if is_same { content.length().ok() } else { None }
         })
     }
