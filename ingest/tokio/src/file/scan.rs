@@ -288,10 +288,12 @@ impl Watcher {
         let may_be_copy = |file: &FoundFile| missing.iter().any(|mark| logs.may_be_rotated(&file.path, &mark.path));
         let mut turns: Vec<_> = turns.into_iter().map(|(id, file)| (id, file, may_be_copy(file))).collect();
         // A rotated file has the first claim to a position, and a plain one is the original of a compressed one.
+        let unpacked = turns.iter().map(|(_, file, _)| names::unpacked(&file.path));
+        let compressed: BTreeSet<&str> = unpacked.filter(|(_, is_packed)| *is_packed).map(|(path, _)| path).collect();
         turns.sort_by_key(|(_, file, is_awaited)| {
-            let is_packed = names::is_packed(&file.path);
-            let is_rotated = is_packed || *is_awaited || file.outside || file.log.is_some() || !file.has_name;
-            (!is_rotated, is_packed)
+            let (path, is_packed) = names::unpacked(&file.path);
+            let is_rotated = compressed.contains(path) || *is_awaited || file.outside || file.log.is_some();
+            (file.has_name && !is_rotated, is_packed)
         });
         for (id, file, is_awaited) in turns {
             if !self.make_place(1) {
