@@ -78,6 +78,11 @@ impl Watcher {
             let patience = if self.may_turn_up(&mark, undecided) { COPIED_WITHIN } else { MISSING_FOR };
             if now - since < patience {
                 self.missing.insert(key, since);
+                // An empty file has no content that could show, even after a restart, that another has got its inode.
+                let is_left = !self.arrivals.is_untouched(mark.id) && !is_inaccessible(&mark.path);
+                if mark.is_empty() && is_left && self.positions.get(mark.id) == Some(&mark) {
+                    self.positions.truncated(mark.id);
+                }
             } else {
                 self.close_account(&mark, found);
             }
@@ -86,8 +91,7 @@ impl Watcher {
 
     fn may_turn_up(&self, mark: &Mark, undecided: &BTreeSet<String>) -> bool {
         let may_be_copy = |path: &String| *path == mark.path || self.positions.logs().may_be_rotated(path, &mark.path);
-        let is_inaccessible = || fs::metadata(&mark.path).is_err_and(|error| error.kind() != ErrorKind::NotFound);
-        self.next_to_open.is_some() || undecided.iter().any(may_be_copy) || is_inaccessible()
+        self.next_to_open.is_some() || undecided.iter().any(may_be_copy) || is_inaccessible(&mark.path)
     }
 
     /// Notes that the log has got an unknown compressed file while the node was down. If an empty file is missing, it
@@ -154,4 +158,8 @@ impl Watcher {
             format!("{count} gaps in the last hour, the latest: {latest}")
         })
     }
+}
+
+fn is_inaccessible(path: &str) -> bool {
+    fs::metadata(path).is_err_and(|error| error.kind() != ErrorKind::NotFound)
 }

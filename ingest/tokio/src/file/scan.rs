@@ -185,19 +185,11 @@ impl Watcher {
         }
         for (id, file) in found {
             match self.open.get(id) {
-                None if self.has_id_of_missing_empty_file(*id, file) => self.positions.truncated(*id),
                 None => drop(self.is_replaced(*id, file, UNWATCHED_QUIET_FOR)),
                 Some(rotated) if rotated.log() != file.path => self.close_if_replaced(*id, file),
                 Some(_) => {}
             }
         }
-    }
-
-    /// An empty file has no content that could show that another one has got its inode.
-    fn has_id_of_missing_empty_file(&self, id: FileId, file: &FoundFile) -> bool {
-        self.positions.get(id).is_some_and(|mark| {
-            mark.is_empty() && mark.written != file.written && self.missing.contains_key(&(id, mark.written))
-        })
     }
 
     /// Returns whether a file differs from the one that was read. If so, the old one is remembered only for
