@@ -364,7 +364,8 @@ impl Watcher {
         let packed = mark.map_or_else(|| input::is_packed(&file), |mark| Ok(mark.packed))?;
         let is_incomplete = packed && !self.is_settled(id, found);
         // A rotated file is tried once when it is first found, since it may be complete and about to be deleted.
-        let is_urgent = is_awaited || found.log.is_some() && !self.seen.contains_key(&id);
+        // One that is deleted already would be lost at a stop.
+        let is_urgent = is_awaited || !found.has_name || found.log.is_some() && !self.seen.contains_key(&id);
         let outcome = match mark {
             _ if is_incomplete && !is_urgent => Ok(Outcome::Undecided),
             Some(mark) => self.follow(Start::after(mark, file), found, None),

@@ -22,8 +22,10 @@ use rotate::{Compress, Method, OldDir, Style};
 use world::{Route, Setup, Step, World};
 
 /// Histories that reach a rare state of the reader. They keep their meaning only while the dice stay the same.
-const RARE_SEEDS: [u64; 17] =
-    [5035, 5046, 5545, 5737, 7376, 7495, 11057, 11095, 11187, 22026, 22125, 24197, 26247, 27030, 28015, 28156, 28207];
+const RARE_SEEDS: [u64; 18] = [
+    5035, 5046, 5545, 5737, 7376, 7495, 11057, 11095, 11187, 22026, 22125, 24197, 26247, 27030, 28015, 28156, 28207,
+    33113,
+];
 
 /// Creates a directory, in memory if possible: there, inodes do not depend on what other programs do.
 fn directory() -> TempDir {
