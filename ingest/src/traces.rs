@@ -35,9 +35,13 @@ pub(crate) fn is_unrelated(line: &str, event: &[u8]) -> bool {
         return false;
     }
     let message = crate::text::plain(event);
-    let is_routine = matches!(level_among_first_words(&message), Some(Severity::Info));
+    let is_routine = level_among_first_words(&message).is_some_and(is_routine);
     let message = message.trim_end().to_ascii_lowercase();
     is_routine && !message.ends_with(':') && !TROUBLE.iter().any(|word| message.contains(word))
+}
+
+fn is_routine(level: Severity) -> bool {
+    matches!(level, Severity::Trace | Severity::Debug | Severity::Info)
 }
 
 fn is_crash(line: &str) -> bool {
