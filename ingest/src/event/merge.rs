@@ -13,7 +13,7 @@ use super::{EventWriter, MESSAGE, SOURCE};
 use crate::draft::{Draft, extracted_name};
 use crate::fields::Assumed;
 use crate::formats::mixed::STACK_TRACE;
-use crate::pushed::{Input, Item, Line, Message, Part, Pushed, Reading, Sender, states_level};
+use crate::pushed::{Input, Item, Line, Message, Part, Pushed, Reading, Sender, is_stamped, states_level};
 use crate::writer::WriteOutcome;
 use crate::{Batch, DecoderConfig, Format, Refusal};
 
@@ -93,7 +93,11 @@ impl EventWriter {
         let Some(pushed) = &self.pushed else { return self.finish(time, now, out) };
         let fields = &self.fields;
         let found = LINE_NAMES.into_iter().find_map(|name| Some((name, fields.value(name)?.as_str()?)));
-        let has_level = || states_level(|name| fields.has(name), fields.assumed);
+        let has_level = || match pushed.sender {
+            // Forwarders of files give every line the priority `notice` or `info`.
+            Sender::Syslog => fields.value("level").is_some_and(|level| level != Value::Str("info")),
+            _ => states_level(|name| fields.has(name), fields.assumed),
+        };
         let selected = found.filter(|(_, line)| pushed.selects(line, has_level) && !fields.has(FORWARDED));
         if selected.is_none() && pushed.is_empty() {
             return self.finish_pushed(time, now, out);
@@ -119,6 +123,9 @@ impl EventWriter {
             return Ok(WriteOutcome::Waiting);
         }
         let item = pushed.read(Input::Ended, now).pop().expect("the item has just been added");
+        // A level without a time may be a word of a sentence, which rules must still find whole.
+        let message =
+            if item.line.as_ref().is_some_and(|line| is_stamped(&line.text)) { message } else { Message::Line };
         self.write_item(item, message, now, out)
     }
 

@@ -44,6 +44,9 @@ const OF_ONE_LINE: [&str; 11] = [
     "offset",
 ];
 
+/// How far into a syslog message a level is looked for.
+const HEADER_BYTES_MAX: usize = 48;
+
 /// The parts of an event before its stages: what a sender has said, or what was read from a line.
 pub(crate) struct Part {
     /// The number of the item in its request, or of the first line in its stream.
@@ -146,8 +149,8 @@ enum Selection {
     /// The format is detected. Most messages are prose, which needs no reading.
     Structured,
     Objects,
-    /// Those that begin with a time, as in a log file.
-    Stamped,
+    /// Those that begin with a time or a level, as in a log file.
+    Headed,
     All,
 }
 
@@ -172,7 +175,7 @@ impl Pushed {
     pub(crate) fn of(config: &DecoderConfig, sender: Sender) -> Option<Pushed> {
         let selection = match config.format {
             _ if sender == Sender::Runtime => Selection::All,
-            _ if sender == Sender::Syslog => Selection::Stamped,
+            _ if sender == Sender::Syslog => Selection::Headed,
             Format::Detect if config.multiline.is_some() => Selection::All,
             Format::Detect if config.detects_pushed_lines => Selection::Structured,
             Format::Json | Format::Ndjson | Format::JsonArray | Format::JsonObjects => Selection::Objects,
@@ -231,7 +234,7 @@ impl Pushed {
         match self.selection {
             Selection::All => true,
             Selection::Objects => is_object(line.trim()),
-            Selection::Stamped => is_stamped(line),
+            Selection::Headed => is_stamped(line) || names_level(line) && !has_level(),
             // Prose may continue an event that is waiting.
             Selection::Structured if self.is_empty() && is_prose(line) => false,
             // Whoever knows the level has the event already. Its message may well begin with a time of day.
@@ -316,12 +319,21 @@ fn is_prose(line: &str) -> bool {
 }
 
 /// Whether a line begins with a time, or with klog's level and date.
-fn is_stamped(line: &str) -> bool {
+pub(crate) fn is_stamped(line: &str) -> bool {
     match line.as_bytes() {
         [b'I' | b'W' | b'E' | b'F', b'0' | b'1', b'0'..=b'9', b'0'..=b'3', b'0'..=b'9', b' ', ..] => true,
+        [b'0'..=b'2', b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9', b':', ..] => names_level(line),
         [b'0'..=b'9' | b'[', ..] => Layout::stamps(line),
         _ => false,
     }
+}
+
+/// Whether a line has a level other than `INFO` near its start, as loggers write it.
+fn names_level(line: &str) -> bool {
+    let start = &line.as_bytes()[..line.len().min(HEADER_BYTES_MAX)];
+    let mut words = start.split(|byte| !byte.is_ascii_alphabetic());
+    let is_level = |word: &[u8]| matches!(word, b"DEBUG" | b"WARN" | b"WARNING" | b"ERROR" | b"CRITICAL" | b"FATAL");
+    start.starts_with(b"level=") || words.any(is_level)
 }
 
 /// Whether a sender has said what the level of an event is.

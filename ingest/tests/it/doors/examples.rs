@@ -227,3 +227,28 @@ fn reading_a_line_reveals_nothing_that_a_pattern_masks() {
         assert!(!event.has_word("12345678") && event.fields.contains_key("by"), "{door:?}");
     }
 }
+
+#[test]
+fn syslog_reads_the_level_of_a_forwarded_line() {
+    let lines =
+        ["[ERROR] no", "ERROR:root:no", "10:00:00.123 [main] ERROR c.Pay - no", r#"level=error msg="db down" no"#];
+    for line in lines {
+        assert_eq!(send_line(Door::Syslog, line, &detecting()).level.as_deref(), Some("error"), "{line}");
+    }
+    let prose = "the counter of ERROR lines is at 7";
+    assert_eq!(send_line(Door::Syslog, prose, &detecting()).message.as_deref(), Some(prose));
+}
+
+#[test]
+fn a_crash_below_a_routine_line_is_an_error_of_its_own() {
+    for level in ["DEBUG", "INFO"] {
+        let first = format!("2026-08-15 12:00:00 {level} tick");
+        let lines = [&first, "Traceback (most recent call last):", "  File \"a.py\", line 1", "KeyError: 7"];
+        let request =
+            [Vec::from_iter(lines.map(|line| Sent { file: 0, offset: 0, line: line.to_owned(), time: None }))];
+        for door in Door::all() {
+            let levels = Vec::from_iter(door.send(&request, &detecting()).into_iter().map(|event| event.level));
+            assert_eq!(levels, [Some(level.to_lowercase()), Some("error".to_owned())], "{door:?}");
+        }
+    }
+}
