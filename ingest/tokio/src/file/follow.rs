@@ -402,14 +402,19 @@ impl Follow {
         self.is_at_end() && now - self.last_read >= time && !self.input.is_changed(&self.file)
     }
 
+    /// Returns whether its recorded position covers all pending lines, and no others.
+    pub(super) fn is_resumable(&self) -> bool {
+        !self.began_before() && self.kept.as_ref() == Some(&self.reading.place())
+    }
+
     /// Returns whether the file can be closed for another, and later be resumed from its recorded position.
     pub(super) fn may_yield(&self) -> bool {
         // A file that no longer matches could not be reopened.
-        let is_resumable = self.found && self.is_at_end() && !self.began_before() && !self.reading.is_whole();
+        let can_reopen = self.found && self.is_at_end() && !self.reading.is_whole();
         // Pending lines need a pause to become an event. A file that keeps growing completes them by itself.
         let has_grown = self.last_read.saturating_duration_since(self.opened) >= TURN;
         let had_its_turn = !self.has_rest() || self.ask.is_none() || has_grown;
-        is_resumable && had_its_turn && self.kept.as_ref() == Some(&self.reading.place())
+        can_reopen && had_its_turn && self.is_resumable()
     }
 
     /// Returns the path under which the file was found.

@@ -397,6 +397,7 @@ impl Watcher {
         let start =
             Start { file: content.file.try_clone()?, id, packed: content.packed, at: 0, again: Vec::new(), log };
         match relation {
+            Relation::Continues(original) if self.is_ahead_of(&original) => Ok(Outcome::Undecided),
             Relation::Continues(original) => {
                 let keeps_name = found.outside || self.positions.logs().may_be_rotated(&found.path, &original.path);
                 let log = if keeps_name { original.path.clone() } else { start.log };
@@ -421,6 +422,12 @@ impl Watcher {
             }
             Relation::Unrelated => Ok(Outcome::Decided),
         }
+    }
+
+    /// Returns whether the marked file is open, and a copy that took its place at the mark would lose or repeat lines.
+    fn is_ahead_of(&self, mark: &Mark) -> bool {
+        self.positions.get(mark.id) == Some(mark)
+            && self.open.get(&mark.id).is_some_and(|follow| !follow.is_resumable())
     }
 
     /// Starts reading a file. `original` is the file that it is a copy of.
