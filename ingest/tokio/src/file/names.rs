@@ -13,6 +13,8 @@ pub(super) fn is_rotated(path: &str, original: &str) -> bool {
     }
     let (name, packed) = unpacked(file_name(path));
     let (of, _) = unpacked(file_name(original));
+    // logrotate's `renamecopy` copies `app.log.tmp` to `app.log.1`.
+    let of = of.strip_suffix(".tmp").filter(|log| *log != name).unwrap_or(of);
     // Compression comes last, when the number may have changed: `app.log.1` becomes `app.log.2.gz`.
     has_words(name, of) || packed && without_numbers(name) == without_numbers(of)
 }
@@ -106,6 +108,7 @@ mod tests {
             assert!(is_rotated(&format!("/old/{name}"), "/var/log/app.log"), "{name}");
         }
         assert!(is_rotated("app.log.2.gz", "app.log.1"));
+        assert!(is_rotated("app.log.1", "app.log.tmp") && !is_rotated("app.log", "app.log.tmp"));
         for (name, original) in [("a.log", "b.log"), ("web-2.log", "web-1.log"), ("app.log.2", "app.log.1"), ("a", "a")]
         {
             assert!(!is_rotated(name, original), "{name} of {original}");

@@ -70,7 +70,8 @@ impl Unknown<'_> {
     pub(super) fn relation(&self) -> io::Result<Relation> {
         let head = self.content.first_bytes(HEAD_BYTES)?;
         let earlier = self.among_departed(&head)?;
-        if matches!(earlier, Relation::Continues(_)) {
+        // A closed file may live on in a copy, which has been read further.
+        if matches!(&earlier, Relation::Continues(mark) if mark.stage != Stage::Closed) {
             return Ok(earlier);
         }
         Ok(match self.among_present(&head)? {
@@ -92,7 +93,7 @@ impl Unknown<'_> {
         // A truncated file that has the same content again was rewritten.
         let truncated = positions.displaced().rev().filter(|mark| mark.id != self.id || self.content.packed);
         let mut originals: Vec<&Mark> = gone.chain(truncated).filter(|mark| self.may_be_copy(head, mark)).collect();
-        originals.sort_by_key(|mark| std::cmp::Reverse(mark.at));
+        originals.sort_by_key(|mark| (std::cmp::Reverse(mark.at), mark.stage == Stage::Closed));
         let mut relation = Relation::Unrelated;
         for mark in originals {
             let likeness = if !mark.packed {
@@ -146,9 +147,15 @@ impl Unknown<'_> {
     /// because the original may be truncated much later, or never if the copy was made by hand.
     fn among_present(&self, head: &[u8]) -> io::Result<Relation> {
         let Watcher { positions, open, .. } = self.watcher;
+        let logs = match &self.found.log {
+            Some(log) => vec![log.as_str()],
+            None => positions.logs().rotated_to(&self.found.path).collect(),
+        };
         let is_suspect = self.found.outside || self.found.log.is_some() || self.activity == Activity::Growing;
         let may_be_derived = |mark: &&Mark| {
-            is_suspect || self.content.packed && (self.is_rotated_from(mark) || !self.others.contains_key(&mark.id))
+            is_suspect
+                || logs.contains(&mark.path.as_str())
+                || self.content.packed && (self.is_rotated_from(mark) || !self.others.contains_key(&mark.id))
         };
         let resembles = |mark: &&Mark| {
             let is_cut_short = head.len() < mark.head.length && self.is_rotated_from(mark);
@@ -156,12 +163,8 @@ impl Unknown<'_> {
         };
         let resembling = positions.known().filter(may_be_derived).filter(resembles).map(|mark| mark.id);
         // Nothing may have been read yet of the log's current file.
-        let logs = match &self.found.log {
-            Some(log) => vec![log.as_str()],
-            None => positions.logs().rotated_to(&self.found.path).collect(),
-        };
         let holder = |log| self.others.iter().find(|(_, file)| file.path == log && file.has_name).map(|(id, _)| *id);
-        let current = logs.into_iter().filter_map(holder);
+        let current = logs.iter().copied().filter_map(holder);
         for id in resembling.chain(current).filter(|id| *id != self.id) {
             let original = match (open.get(&id), self.others.get(&id)) {
                 (Some(follow), _) => follow.content().file.try_clone(),

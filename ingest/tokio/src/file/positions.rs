@@ -244,7 +244,10 @@ impl Positions {
         self.note_copy(copy, original);
         match self.truncated.iter().rposition(|mark| mark == original) {
             Some(at) => drop(self.truncated.remove(at)),
-            None if original.is_distinctive() => self.set_stage(original.id, Stage::Closed),
+            // The copy has taken over the pending lines.
+            None if original.is_distinctive() => {
+                self.replace(original, Mark { stage: Stage::Closed, waiting: Vec::new(), ..original.clone() })
+            }
             None => drop(self.known.remove(&original.id)),
         }
         self.dirty = true;
