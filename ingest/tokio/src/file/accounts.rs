@@ -94,11 +94,13 @@ impl Watcher {
         self.next_to_open.is_some() || undecided.iter().any(may_be_copy) || is_inaccessible(&mark.path)
     }
 
-    /// Notes that the log has got an unknown compressed file while the node was down. If an empty file is missing, it
+    /// Notes that the log has got an unknown rotated file. If an empty file has gone missing since the last scan, it
     /// has become that.
     pub(super) fn close_empty_accounts(&mut self, log: &str, found: &Files) {
         for mark in self.missing_marks(found).iter().filter(|mark| mark.is_empty() && mark.path == log) {
-            self.positions.move_to_stage(mark, Stage::Closed);
+            if !self.missing.contains_key(&(mark.id, mark.written)) {
+                self.positions.move_to_stage(mark, Stage::Closed);
+            }
         }
     }
 

@@ -66,6 +66,11 @@ impl Watcher {
         self.arrivals.offer_new_files(|path, first_path| logs.has_rotated(first_path) || catch(path, first_path));
     }
 
+    /// Returns whether the notices show that the log has got exactly one new file of late.
+    pub(super) fn has_one_new_file(&self, log: &str) -> bool {
+        self.is_attentive() && self.caught.values().filter(|caught| caught.path == log).count() == 1
+    }
+
     /// Adds the caught files that the scan has not found under any name.
     pub(super) fn add_caught(&mut self, found: &mut Files) {
         self.caught.retain(|id, _| !self.open.contains_key(id));

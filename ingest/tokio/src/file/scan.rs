@@ -415,7 +415,9 @@ impl Watcher {
             Relation::Twin(original) => Ok(Outcome::Held(Obstacle::Twin(original))),
             Relation::Unclear => Ok(Outcome::Undecided),
             Relation::Unrelated if is_wanted => {
-                if self.first && content.packed {
+                let is_just_rotated =
+                    found.log.is_some() && self.positions.get(id).is_none() && self.has_one_new_file(&start.log);
+                if is_just_rotated || self.first && content.packed {
                     self.close_empty_accounts(&start.log, files);
                 }
                 self.follow(start, found, None)
