@@ -96,8 +96,9 @@ impl Watcher {
                 continue;
             }
             let is_twin = self.seen.get(&id).is_some_and(|seen| matches!(seen.obstacle, Some(Obstacle::Twin(_))));
+            let is_too_late = self.job.is_stopping() && self.next_to_open.is_some();
             // After a break, a scan cannot tell a copy from a new file until the open files have been looked at.
-            if now - caught.since < GONE_AFTER || !file.has_name && !self.is_attentive() {
+            if !is_too_late && (now - caught.since < GONE_AFTER || !file.has_name && !self.is_attentive()) {
                 self.caught.insert(id, caught);
             } else if !file.has_name && !is_marked && !is_twin && file.size > 0 {
                 self.report(Gap { path: caught.path, offset: 0, bytes: file.size, found: self.seconds() });
