@@ -104,6 +104,21 @@ impl Watcher {
         }
     }
 
+    /// Reports each log that was empty at the stop and may have been copied and truncated since. No content can show
+    /// whether a file such as `app.1.log` is that copy.
+    pub(super) fn report_doubtful_copies(&mut self, found: &Files) {
+        let logs = self.positions.logs();
+        let gap_of = |mark: &Mark| {
+            let log = found.get(&mark.id).filter(|log| log.path == mark.path && log.written > mark.written)?;
+            let others = find::within(logs.directory(&mark.path)?, |name, _| logs.is_in_doubt(name, &mark.path));
+            let mut unknown = others.iter().filter(|(id, other)| !found.contains_key(id) && other.size > 0);
+            let may_be_copied = unknown.any(|(_, other)| (mark.written + 1..=log.written).contains(&other.written));
+            may_be_copied.then(|| Gap::left_by(mark, self.seconds()))
+        };
+        let gaps: Vec<Gap> = self.positions.known().filter(|mark| mark.is_empty()).filter_map(gap_of).collect();
+        gaps.into_iter().for_each(|gap| self.report(gap));
+    }
+
     fn close_account(&mut self, mark: &Mark, found: &Files) {
         let is_followed = self.positions.logs().has(&mark.path) || self.globs.match_file(&mark.path);
         let is_unchanged = self.positions.get(mark.id) == Some(mark) && self.arrivals.is_untouched(mark.id);

@@ -23,6 +23,16 @@ struct Log {
     name: String,
     /// Rotated files last modified before this time (nanoseconds since 1970) are not read.
     since: i64,
+    /// Set once one of its files has turned up with a number before the extension: the character before that number.
+    separator: Option<char>,
+}
+
+impl Log {
+    /// Returns whether `path` certainly has the name of one of its rotated files.
+    fn is_rotated_to(&self, path: &str) -> bool {
+        names::is_rotated_log(path, &self.name)
+            || self.separator.is_some() && self.separator == names::number_separator(path, &self.name)
+    }
 }
 
 /// The logs of one directory, each with its path as found. There may be thousands, and as many rotated files.
@@ -46,13 +56,29 @@ impl Logs {
     pub(super) fn found(&mut self, path: &str, now: i64) -> bool {
         let real = fs::canonicalize(path).ok().and_then(|real| real.into_os_string().into_string().ok());
         let real = real.as_deref().unwrap_or(path);
-        let since = self.0.get(path).map_or(now, |log| log.since);
-        let log = Log { directory: real_directory(real), name: names::file_name(real).to_owned(), since };
+        let (since, separator) = self.0.get(path).map_or((now, None), |log| (log.since, log.separator));
+        let log = Log { directory: real_directory(real), name: names::file_name(real).to_owned(), since, separator };
         if self.0.get(path) == Some(&log) {
             return false;
         }
         self.0.insert(path.to_owned(), log);
         true
+    }
+
+    /// Learns how rotation names the files of `log` from the path of one of them. Returns whether that is news.
+    pub(super) fn learn_name(&mut self, log: &str, path: &str) -> bool {
+        let Some(log) = self.0.get_mut(log).filter(|log| log.separator.is_none() && !log.is_rotated_to(path)) else {
+            return false;
+        };
+        log.separator = names::number_separator(path, &log.name);
+        log.separator.is_some()
+    }
+
+    /// Returns whether the name alone leaves open if `path` is a rotated file of `log` or another program's log.
+    pub(super) fn is_in_doubt(&self, path: &str, log: &str) -> bool {
+        self.0
+            .get(log)
+            .is_some_and(|log| names::number_separator(path, &log.name).is_some() && !log.is_rotated_to(path))
     }
 
     pub(super) fn has(&self, path: &str) -> bool {
@@ -86,7 +112,10 @@ impl Logs {
 
     /// Yields the logs that `path` is a rotated name of, in any directory.
     pub(super) fn rotated_to(&self, path: &str) -> impl Iterator<Item = &str> {
-        let logs = self.0.iter().filter(move |(_, log)| names::is_rotated_log(path, &log.name));
+        // Only beside its log is `app.1.log` likely to be another program's.
+        let is_moved =
+            move |log: &str| self.is_in_doubt(path, log) && Path::new(log).parent() != Path::new(path).parent();
+        let logs = self.0.iter().filter(move |(found_as, log)| log.is_rotated_to(path) || is_moved(found_as));
         logs.map(|(log, _)| log.as_str()).filter(move |log| self.may_be_rotated(path, log))
     }
 
@@ -143,7 +172,7 @@ impl<'l> Directory<'l> {
     /// started.
     pub(super) fn log_of(&self, file: &FoundFile) -> Option<String> {
         let logs = self.near(&file.path).filter(|(_, log)| log.since < file.written);
-        let logs = logs.filter(|(_, log)| names::is_rotated_log(&file.path, &log.name));
+        let logs = logs.filter(|(_, log)| log.is_rotated_to(&file.path));
         logs.max_by_key(|(_, log)| log.name.len()).map(|(path, _)| (*path).to_owned())
     }
 }

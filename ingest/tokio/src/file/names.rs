@@ -5,6 +5,8 @@
 
 use std::path::Path;
 
+const SEPARATORS: [char; 3] = ['.', '-', '_'];
+
 /// Returns whether `path` may be a rotated name of `original`: `app.log.1`, `app.log-20260801.gz`, `app-20260801.log`
 /// or `app.log.old` for `app.log`.
 pub(super) fn is_rotated(path: &str, original: &str) -> bool {
@@ -39,6 +41,16 @@ pub(super) fn is_rotated_log(path: &str, log: &str) -> bool {
     is_whole && is_numbered && (is_dated || within.is_empty() && !after.is_empty())
 }
 
+/// Returns the character before the number, if `path` is the name `log` with a number before an extension, as
+/// `app.1.log` and `app-1.log.gz` are for `app.log`. That may be a rotated file or another program's log.
+pub(super) fn number_separator(path: &str, log: &str) -> Option<char> {
+    let (name, _) = unpacked(file_name(path));
+    log.match_indices('.').find_map(|(dot, _)| {
+        let inserted = name.strip_prefix(&log[..dot])?.strip_suffix(&log[dot..])?;
+        inserted.chars().next().filter(|_| inserted.strip_prefix(SEPARATORS).is_some_and(is_number))
+    })
+}
+
 /// Returns the last component of a path.
 pub(super) fn file_name(path: &str) -> &str {
     Path::new(path).file_name().and_then(|name| name.to_str()).unwrap_or(path)
@@ -61,7 +73,7 @@ pub(super) fn words_of(path: &str) -> impl Iterator<Item = &str> {
 }
 
 fn words(name: &str) -> impl Iterator<Item = &str> {
-    name.split(['.', '-', '_'])
+    name.split(SEPARATORS)
 }
 
 fn is_number(word: &str) -> bool {

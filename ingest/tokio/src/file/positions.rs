@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use vigil_ingest::{DateOrder, Dates};
 use vigil_os::Durability;
 
-use super::find::{FoundFile, Globs};
+use super::find::{Files, FoundFile, Globs};
 use super::gap::Gap;
 use super::logs::Logs;
 use super::mark::{FileId, Mark, SECOND, Stage, written};
@@ -137,6 +137,18 @@ impl Positions {
         let is_new = self.logs.found(path, now);
         self.dirty |= is_new;
         is_new
+    }
+
+    /// Learns how rotation names files from those that are known by their content. Returns whether there is news.
+    pub(super) fn learn_names(&mut self, found: &Files) -> bool {
+        let mut has_news = false;
+        for (id, file) in found {
+            if let Some(mark) = self.known.get(id).filter(|mark| mark.path != file.path) {
+                has_news |= self.logs.learn_name(&mark.path, &file.path);
+            }
+        }
+        self.dirty |= has_news;
+        has_news
     }
 
     /// Returns the inodes of all known files.

@@ -75,12 +75,19 @@ impl Watcher {
         self.assign(&mut found);
         self.add_rotated(&mut found, &exhausted);
         self.add_caught(&mut found);
+        if self.first {
+            self.report_doubtful_copies(&found);
+        }
         self.update_stages(&found);
         self.mark_empty_logs(&found);
         // The share of descriptors shrinks when a source is added.
         self.make_place(0);
         // Open copies first: a truncated file's incomplete event continues there.
         let mut undecided = self.open_new(&found);
+        if self.positions.learn_names(&found) {
+            self.add_rotated(&mut found, &exhausted);
+            undecided = self.open_new(&found);
+        }
         if self.resolve_truncated(before_truncation) {
             undecided = self.open_new(&found);
         }
