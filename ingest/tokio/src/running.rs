@@ -167,6 +167,7 @@ impl Running {
             .map(|(name, _)| name.clone())
             .collect();
         self.leave(leaving).await;
+        self.pass_on_positions(&plan);
         self.ports = plan.ports;
         self.pipe = plan.pipe;
         let file_sources = plan.sources.iter().filter(|(source, _)| source.spec.input_kind == InputKind::File).count();
@@ -178,6 +179,24 @@ impl Running {
                 Some(at_work) => drop(at_work.orders.send_replace(order)),
                 None => self.begin(order),
             }
+        }
+    }
+
+    /// Lets the file sources that are about to begin take over positions, before any of them changes its own.
+    fn pass_on_positions(&self, plan: &Plan) {
+        let files =
+            plan.sources.iter().map(|(source, _)| source).filter(|source| source.spec.input_kind == InputKind::File);
+        let new = files.clone().filter(|source| !self.sources.contains_key(&source.spec.name));
+        let all: Vec<&Spec> = files.map(|source| &source.spec).collect();
+        let heirs: Vec<&Spec> = new.clone().map(|source| &source.spec).collect();
+        let note = |error: &dyn std::error::Error| {
+            let problem = format!("cannot take over the positions of another source: {error}");
+            new.clone().for_each(|source| source.counts().note(&problem, "", self.intake.now()));
+        };
+        if !heirs.is_empty()
+            && let Err(error) = file::pass_on(&self.state, &heirs, &all, note)
+        {
+            note(&*error);
         }
     }
 

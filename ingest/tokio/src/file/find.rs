@@ -103,11 +103,23 @@ pub(super) struct Globs {
 
 impl Globs {
     pub(super) fn of(spec: &Spec) -> Result<Globs, SourceError> {
-        let parse = |texts: &[String]| texts.iter().map(|text| Glob::of(text)).collect::<Result<Vec<_>, _>>();
-        let paths = parse(&spec.paths)?;
+        Globs::new(spec.paths.iter().map(String::as_str), spec.exclude.iter().map(String::as_str))
+    }
+
+    /// The reverse of [`Globs::texts`].
+    pub(super) fn of_texts(texts: &[String]) -> Result<Globs, SourceError> {
+        let texts = texts.iter().map(String::as_str);
+        Globs::new(texts.clone().filter(|text| !text.starts_with('!')), texts.filter_map(|text| text.strip_prefix('!')))
+    }
+
+    fn new<'t>(
+        paths: impl Iterator<Item = &'t str>,
+        exclude: impl Iterator<Item = &'t str>,
+    ) -> Result<Globs, SourceError> {
+        let paths: Vec<Glob> = paths.map(Glob::of).collect::<Result<_, _>>()?;
         let parents = paths.iter().flat_map(|glob| Path::new(glob.whole.as_str()).ancestors().skip(1));
         let parents = parents.filter_map(|parent| Pattern::new(parent.to_str()?).ok()).collect();
-        Ok(Globs { paths, exclude: parse(&spec.exclude)?, parents })
+        Ok(Globs { paths, exclude: exclude.map(Glob::of).collect::<Result<_, _>>()?, parents })
     }
 
     /// Returns the form in which they are saved, to notice a change.

@@ -81,6 +81,11 @@ impl Logs {
             .is_some_and(|log| names::number_separator(path, &log.name).is_some() && !log.is_rotated_to(path))
     }
 
+    /// Adopts what another source knows of a log.
+    pub(super) fn take_over(&mut self, other: &Logs, path: &str) {
+        self.0.extend(other.0.get(path).map(|log| (path.to_owned(), log.clone())));
+    }
+
     pub(super) fn has(&self, path: &str) -> bool {
         self.0.contains_key(path)
     }

@@ -35,6 +35,7 @@ mod positions;
 mod prefix;
 mod reading;
 mod scan;
+mod succession;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -57,6 +58,7 @@ use follow::{Follow, Predecessor};
 use mark::FileId;
 use positions::Positions;
 use scan::{Obstacle, Seen};
+pub(crate) use succession::pass_on;
 
 /// Interval between checks of open files for new data.
 const POLL: Duration = Duration::from_millis(150);

@@ -36,6 +36,8 @@ pub(super) struct Positions {
     copies: BTreeMap<FileId, Mark>,
     /// The globs that found the files.
     globs: Vec<String>,
+    /// Since this source last ran, another one has taken over files from it.
+    passed_on: bool,
     /// Whether the files have last shown the day before the month.
     day_first: Option<bool>,
     gaps: Gaps,
@@ -45,6 +47,8 @@ pub(super) struct Positions {
 #[derive(Default, Serialize, Deserialize)]
 struct Saved {
     globs: Vec<String>,
+    #[serde(default)]
+    passed_on: bool,
     files: Vec<Mark>,
     truncated: Vec<Mark>,
     /// Absent in state written by version 0.1.
@@ -95,6 +99,7 @@ impl Positions {
             held_back: BTreeMap::new(),
             copies: BTreeMap::new(),
             globs: saved.globs,
+            passed_on: saved.passed_on,
             day_first: saved.day_first,
             gaps: saved.gaps,
             dirty: false,
@@ -108,11 +113,65 @@ impl Positions {
 
     /// Sets the globs and forgets logs that they do not match.
     pub(super) fn read_by(&mut self, globs: &Globs) {
-        if !self.knows(globs) {
+        if std::mem::take(&mut self.passed_on) || !self.knows(globs) {
             self.dirty = true;
             self.globs = globs.texts();
             self.logs.retain(|path| globs.match_file(path));
         }
+    }
+
+    /// Returns the globs whose files no other source has continued since.
+    pub(super) fn followed(&self) -> &[String] {
+        if self.passed_on { &[] } else { &self.globs }
+    }
+
+    /// Records that another source has taken over files, so that this one takes them back if it returns.
+    pub(super) fn pass_on(&mut self) -> io::Result<()> {
+        (self.passed_on, self.dirty) = (true, true);
+        self.save()
+    }
+
+    /// Copies another source's positions for the paths that `globs` match and that are free, unless this source has got
+    /// further there. Returns whether there were any.
+    pub(super) fn take_over(&mut self, other: &Positions, globs: &Globs, is_free: impl Fn(&str) -> bool) -> bool {
+        let own = self.progress();
+        let mut taken = other.progress();
+        taken.retain(|path, progress| globs.match_file(path) && is_free(path) && own.get(path) <= Some(progress));
+        if taken.is_empty() {
+            return false;
+        }
+        let is_taken = |mark: &Mark| taken.contains_key(&mark.path);
+        self.known.retain(|_, mark| !is_taken(mark));
+        self.truncated.retain(|mark| !is_taken(mark));
+        self.truncated.extend(other.displaced().filter(|mark| is_taken(mark)).cloned());
+        for mark in other.known().filter(|mark| is_taken(mark)) {
+            // The two sources may know different files by one inode.
+            if self.get(mark.id).is_some_and(|own| own.written > mark.written) {
+                self.truncated.push(mark.clone());
+            } else {
+                self.truncated(mark.id);
+                self.put(mark.clone());
+            }
+        }
+        taken.keys().for_each(|path| self.logs.take_over(&other.logs, path));
+        self.gaps.unstored.extend(other.unstored_gaps().iter().filter(|gap| taken.contains_key(&gap.path)).cloned());
+        self.day_first = self.day_first.or(other.day_first);
+        // After a mere renaming, `from_end` must not skip the files that have appeared since.
+        if other.knows(globs) {
+            self.read_by(globs);
+        }
+        self.dirty = true;
+        true
+    }
+
+    /// Returns how far each path has been read: the time of its latest file, and the bytes that are stored of that.
+    fn progress(&self) -> BTreeMap<String, (i64, u64)> {
+        let mut furthest = BTreeMap::new();
+        for mark in self.known().chain(self.displaced()) {
+            let progress = furthest.entry(mark.path.clone()).or_default();
+            *progress = (mark.written, mark.size.saturating_sub(mark.unread_bytes())).max(*progress);
+        }
+        furthest
     }
 
     /// Records the order of day and month that the source has learned, or restores it after a restart or a reload.
@@ -338,6 +397,7 @@ impl Positions {
         let (known, truncated) = self.durable_marks();
         let saved = Saved {
             globs: self.globs.clone(),
+            passed_on: self.passed_on,
             files: known.into_values().collect(),
             truncated,
             logs: Some(self.logs.clone()),

@@ -67,7 +67,7 @@ impl Watcher {
         let Matches { mut found, exhausted, problems, unmatched } = self.arrivals.find_and_watch(&self.globs);
         problems.iter().for_each(|problem| self.job.note(problem));
         self.problems = [problems, unmatched].concat();
-        self.note_matches(&found);
+        self.note_matches(&mut found);
         let truncated = self.open.values().filter(|follow| follow.is_truncated());
         let before_truncation =
             truncated.filter_map(|follow| Some((follow.id, self.positions.get(follow.id)?.clone()))).collect();
@@ -102,7 +102,7 @@ impl Watcher {
     }
 
     /// Takes note of the files that the globs match.
-    fn note_matches(&mut self, found: &Files) {
+    fn note_matches(&mut self, found: &mut Files) {
         for follow in self.open.values_mut() {
             if follow.found {
                 follow.found_until = self.gather.clock();
@@ -110,10 +110,13 @@ impl Watcher {
             follow.found = found.contains_key(&follow.id);
         }
         let from_end = std::mem::take(&mut self.from_end);
-        // The existing content of files that were never read is skipped, however late they are opened.
-        for (id, file) in found {
-            if from_end && self.positions.get(*id).is_none() {
-                self.mark_end(*id, file, |_| true);
+        if from_end {
+            self.assign(found);
+            // The existing content of logs that were never followed is skipped, however late they are opened.
+            for (id, file) in found.iter().filter(|(_, file)| file.log.is_none()) {
+                if self.positions.get(*id).is_none() && !self.positions.logs().has(&file.path) {
+                    self.mark_end(*id, file, |_| true);
+                }
             }
         }
         self.positions.read_by(&self.globs);
