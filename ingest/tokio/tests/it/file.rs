@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use tempfile::TempDir;
-use vigil_ingest::{DecoderConfig, Format, InputKind, Multiline, Rule, Source, Spec};
+use vigil_ingest::{DecoderConfig, Format, InputKind, Multiline, Rule, Source, Sources, Spec};
 
 use crate::{EVENTS, RecordingIntake, TestSource, lines, source, spec, until};
 
@@ -260,4 +260,41 @@ async fn utf16_is_read_to_its_last_line_and_through_restarts() {
         let texts = kept.texts("message");
         assert_eq!((texts.len(), texts.get("first"), texts.get("上海")), (2, Some(&1), Some(&1)));
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_file_passes_from_source_to_source_at_a_reload() {
+    let files = Files::new();
+    let named = |name: &str, glob| {
+        let source = files.source(glob, false);
+        Source { spec: Spec { name: name.to_owned(), ..source.spec }, ..source }
+    };
+    files.append("a.log", &lines(0..10));
+    files.append("b.log", &lines(10..20));
+    let mut at = TestSource::start(named("all", "*.log"), &files.state()).await;
+    let mut count = 20;
+    at.kept.soon(count).await;
+    let reloads = [
+        (vec![named("all", "a.log"), named("b", "b.log")], "b.log"),
+        (vec![named("all", "*.log")], "b.log"),
+        (vec![named("all", "a.log"), named("b", "b.log")], "b.log"),
+        (vec![named("shop", "*.log")], "b.log"),
+        // For a while, no source follows `b.log`.
+        (vec![named("shop", "a.log")], "a.log"),
+        (vec![named("shop", "a.log"), named("b", "b.log")], "b.log"),
+    ];
+    for (sources, log) in reloads {
+        at.running.replace(&Sources::of(sources)).await.unwrap();
+        files.append(log, &lines(count..count + 10));
+        count += 10;
+        at.kept.soon(count).await;
+    }
+    at.kept.all_quiet().await;
+    at.kept.assert_all(count);
+
+    // A source that follows a file beside another one reads all of it.
+    let both = vec![named("shop", "a.log"), named("audit", "a.log")];
+    at.running.replace(&Sources::of(both)).await.unwrap();
+    at.kept.soon(count + 20).await;
+    at.stop().await;
 }

@@ -117,6 +117,12 @@ impl RecordingIntake {
         self.lines.load(Ordering::SeqCst)
     }
 
+    /// Returns the number of reported gaps.
+    pub(crate) fn gaps(&self) -> usize {
+        let records = self.records.lock().expect("no thread panicked");
+        records.iter().flat_map(|records| records.iter().flatten()).filter(|record| !is_line(record)).count()
+    }
+
     /// Waits until `count` events have arrived.
     pub(crate) async fn until(&self, count: usize) {
         until(|| self.count() >= count, || format!("{} of {count} events", self.count())).await;

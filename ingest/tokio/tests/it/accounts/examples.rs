@@ -10,14 +10,15 @@ use tempfile::TempDir;
 use vigil_ingest::{Format, InputKind, Kubernetes, Spec};
 
 use super::reader::{Clock, Reader};
-use super::rotate::{Compress, Disk, Method, OldDir, Style, open};
+use super::rotate::{Action, Compress, Disk, Method, Naming, OldDir, Style, open};
 use super::world::{Setup, Step, World};
 use super::{judge, play};
 use crate::lines;
 
 /// Plays a history of one log. Returns how many of its lines are missing, and the offset and size of each gap.
 fn outcome(method: Method, compress: Compress, olddir: OldDir, steps: &[Step]) -> (usize, Vec<(u64, u64)>) {
-    let world = play(&Setup::of(Style { method, compress, olddir, dateext: false, keep: 9 }, Format::Detect), steps);
+    let world =
+        play(&Setup::of(Style { method, compress, olddir, naming: Naming::Number, keep: 9 }, Format::Detect), steps);
     assert_eq!(judge::verdict(&world), Ok(()));
     let written: usize = world.writers.iter().map(|writer| writer.lines.len()).sum();
     let store = world.reader.store.lock().unwrap();
@@ -70,7 +71,7 @@ fn a_pending_line_that_only_memory_holds_at_a_kill_is_reported() {
             method: Method::CopyTruncate,
             compress: Compress::Never,
             olddir: OldDir::Unlisted,
-            dateext: false,
+            naming: Naming::Number,
             keep: 9,
         };
         let world = play(&Setup::of(style, Format::Detect), &steps);
@@ -90,7 +91,8 @@ fn pending_lines_are_read_after_a_kill_from_a_copy_that_was_found_before_it() {
     for method in [Method::Create, Method::CopyTruncate] {
         for polls in 1..8 {
             let steps = [&unseen[..], &[ROTATE, Step::Stall(400), Step::Poll(polls), Step::Kill]].concat();
-            let style = Style { method, compress: Compress::Delayed, olddir: OldDir::None, dateext: true, keep: 9 };
+            let style =
+                Style { method, compress: Compress::Delayed, olddir: OldDir::None, naming: Naming::Date, keep: 9 };
             let world = play(&Setup { matches_rotated_names: true, ..Setup::of(style, Format::Detect) }, &steps);
             assert_eq!(judge::verdict(&world), Ok(()), "{method:?}, {polls} polls");
         }
@@ -153,8 +155,13 @@ fn an_idle_pod_that_is_deleted_leaves_no_gap() {
 
 #[test]
 fn a_gap_is_a_warning_for_an_hour_even_across_a_restart() {
-    let style =
-        Style { method: Method::Create, compress: Compress::Never, olddir: OldDir::Unlisted, dateext: false, keep: 9 };
+    let style = Style {
+        method: Method::Create,
+        compress: Compress::Never,
+        olddir: OldDir::Unlisted,
+        naming: Naming::Number,
+        keep: 9,
+    };
     let mut world = World::new(&Setup::of(style, Format::Lines));
     let mut warning_after = |steps: &[Step]| {
         steps.iter().for_each(|step| world.perform(*step));
@@ -408,4 +415,133 @@ fn the_links_in_containers_get_the_fields_of_their_pods() {
     scene.start(Spec { kubernetes, ..scene.spec("containers/*.log") });
     scene.finish();
     assert_eq!(Vec::from_iter(&scene.reader.store.lock().unwrap().pods), ["bank/db-0//main", "shop/web-0/2b/app"]);
+}
+
+#[test]
+fn pending_lines_of_an_earlier_file_survive_when_their_file_is_replaced_by_a_copy() {
+    let burst = [Step::Write(0, 3), Step::Poll(3), ROTATE, Step::Wait(3)];
+    for compress in [Compress::Never, Compress::AtOnce, Compress::Delayed] {
+        assert_eq!(outcome(Method::RenameCopy, compress, OldDir::None, &burst.repeat(4)), (0, vec![]), "{compress:?}");
+    }
+}
+
+#[test]
+fn a_copy_that_rests_in_an_olddir_waits_for_its_renamed_original() {
+    let steps = [Step::Rotate(0, 4), Step::Wait(12)];
+    assert_eq!(outcome(Method::RenameCopy, Compress::Never, OldDir::Listed, &steps), (0, vec![]));
+}
+
+#[test]
+fn an_empty_log_that_is_written_and_rotated_between_two_looks_leaves_no_gap() {
+    let steps = [ROTATE, Step::Wait(20), WRITE, ROTATE, Step::Wait(3), WRITE, ROTATE];
+    for (method, compress) in [(Method::Create, Compress::AtOnce), (Method::RenameCopy, Compress::Never)] {
+        assert_eq!(outcome(method, compress, OldDir::None, &steps), (0, vec![]), "{method:?}");
+    }
+}
+
+#[test]
+fn names_with_a_number_before_the_extension_are_read_once_the_log_has_got_one() {
+    let steps = [WRITE, Step::Wait(3), Step::Stop, ROTATE, WRITE, ROTATE, WRITE];
+    for method in [Method::Create, Method::CopyTruncate, Method::RenameCopy] {
+        for (compress, separator) in [(Compress::Never, '.'), (Compress::Never, '-'), (Compress::AtOnce, '.')] {
+            let style =
+                Style { method, compress, olddir: OldDir::None, naming: Naming::NumberWithin(separator), keep: 9 };
+            let world = play(&Setup::of(style, Format::Lines), &steps);
+            let store = world.reader.store.lock().unwrap();
+            assert_eq!((store.messages.len(), store.gaps.len()), (61, 0), "{style:?}");
+        }
+    }
+}
+
+impl Scene {
+    fn rename(&mut self, from: &str, to: &str) {
+        self.disk.perform(&Action::Rename(self.path(from), self.path(to)));
+    }
+
+    fn append(&self, name: &str, text: &str) {
+        self.disk.append(&open(&self.path(name)), text.as_bytes());
+    }
+
+    fn named(&self, name: &str, glob: &str) -> Spec {
+        Spec { name: name.to_owned(), ..self.spec(glob) }
+    }
+}
+
+#[test]
+fn the_numbered_log_of_another_program_is_not_read() {
+    let mut scene = Scene::new();
+    scene.write("worker.log", lines(0..10));
+    scene.start(scene.spec("worker.log"));
+    scene.write("worker-1.log", lines(100..200));
+    for (rotated, range) in [("worker.log.1", 10..20), ("worker.1.log", 20..30)] {
+        scene.rename("worker.log", rotated);
+        scene.write("worker.log", lines(range));
+        scene.append("worker-1.log", &lines(200..300));
+        scene.reader.run_for(6);
+    }
+    assert_eq!(scene.finish(), (30, 0));
+}
+
+#[test]
+fn a_numbered_name_without_evidence_is_a_possible_gap() {
+    // The known file is gone, or it was empty and has been copied and truncated.
+    for known in [10, 0] {
+        let mut scene = Scene::new();
+        scene.write("app.log", lines(0..known));
+        scene.start(scene.spec("app.log"));
+        scene.reader.stop();
+        scene.write("app.1.log", lines(100..200));
+        scene.write("app.log", lines(10..20));
+        scene.start(scene.spec("app.log"));
+        assert_eq!(scene.finish(), (known + 10, 1), "{known}");
+    }
+}
+
+#[test]
+fn a_renamed_source_goes_on_where_it_was() {
+    for from_end in [false, true] {
+        let mut scene = Scene::new();
+        scene.write("app.log", lines(0..10));
+        scene.start(scene.named("app", "*.log"));
+        for (turn, name) in [(1, "shop"), (2, "store"), (3, "app")] {
+            scene.reader.stop();
+            scene.append("app.log", &lines(turn * 10..turn * 10 + 4));
+            scene.rename("app.log", &format!("app.log.{turn}"));
+            scene.write("app.log", lines(turn * 10 + 4..turn * 10 + 8));
+            scene.write(&format!("{name}-new.log"), lines(turn * 10 + 8..turn * 10 + 10));
+            scene.start(Spec { from_end, ..scene.named(name, "*.log") });
+        }
+        assert_eq!(scene.finish(), (40, 0), "{from_end}");
+    }
+}
+
+#[test]
+fn from_end_skips_only_the_files_that_no_source_has_followed() {
+    let mut scene = Scene::new();
+    scene.write("app.log", lines(0..10));
+    scene.write("other.log", lines(100..200));
+    scene.start(scene.named("app", "app.log"));
+    scene.reader.stop();
+    for turn in 1..3 {
+        scene.rename("app.log", &format!("app.log.{turn}"));
+        scene.write("app.log", lines(turn * 10..turn * 10 + 10));
+    }
+    scene.start(Spec { from_end: true, ..scene.named("all", "*") });
+    assert_eq!(scene.finish(), (30, 0));
+}
+
+#[test]
+fn a_deleted_file_that_has_got_no_descriptor_by_the_stop_is_a_gap() {
+    let mut scene = Scene::new();
+    scene.reader.affordable_files = 0;
+    // Renamed files keep their descriptors for a while.
+    (0..4).for_each(|file| scene.write(&format!("{file}.log"), lines(file..file + 1)));
+    scene.start(scene.spec("*.log"));
+    (0..4).for_each(|file| scene.rename(&format!("{file}.log"), &format!("{file}.log.1")));
+    scene.reader.run_for(1);
+    scene.write("job.log", lines(4..5));
+    scene.reader.poll();
+    fs::remove_file(scene.path("job.log")).unwrap();
+    scene.reader.stop();
+    assert_eq!(scene.finish(), (4, 1));
 }

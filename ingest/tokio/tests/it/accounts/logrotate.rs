@@ -11,7 +11,7 @@ use std::time::Duration;
 use vigil_ingest::Format;
 
 use super::reader::Clock;
-use super::rotate::{Compress, Disk, Method, OldDir, Style, open};
+use super::rotate::{Compress, Disk, Method, Naming, OldDir, Style, open};
 use crate::file::Files;
 use crate::rotation::with;
 use crate::{TestSource, lines};
@@ -62,7 +62,12 @@ fn text(path: &Path) -> String {
 
 fn configuration(log: &Path, style: Style, turn: usize) -> String {
     let mut lines = vec![format!("rotate {}", style.keep)];
-    lines.push(if style.method == Method::Create { "create" } else { "copytruncate" }.to_owned());
+    let method = match style.method {
+        Method::Create | Method::Kubelet => "create",
+        Method::CopyTruncate => "copytruncate",
+        Method::RenameCopy => "renamecopy\ncreate",
+    };
+    lines.push(method.to_owned());
     match style.compress {
         Compress::Never => {}
         Compress::AtOnce => lines.push("compress".to_owned()),
@@ -71,9 +76,11 @@ fn configuration(log: &Path, style: Style, turn: usize) -> String {
     if style.olddir != OldDir::None {
         lines.push(format!("olddir {}", style.directory(log).display()));
     }
-    if style.dateext {
+    match style.naming {
+        Naming::Number => {}
         // A fixed text stands in for the date, which would be the same at each turn.
-        lines.push(format!("dateext\ndateformat -2026{turn:04}"));
+        Naming::Date => lines.push(format!("dateext\ndateformat -2026{turn:04}")),
+        Naming::NumberWithin(_) => lines.push("extension .log".to_owned()),
     }
     format!("{} {{\n{}\n}}\n", log.display(), lines.join("\n"))
 }
@@ -95,7 +102,7 @@ fn compare(style: Style) {
         fs::create_dir_all(style.directory(log)).unwrap();
     }
     // Without a real date, logrotate does not find its earlier files.
-    let turns = if style.dateext { 1 } else { style.keep + 2 };
+    let turns = if style.naming == Naming::Date { 1 } else { style.keep + 2 };
     for turn in 0..turns {
         let expected = after(&real, style, &mut disk, turn, |_| {
             rotate(root.path(), &configuration(&real, style, turn));
@@ -112,10 +119,15 @@ fn imitated_rotations_leave_the_same_files_as_logrotate() {
     if !Path::new(PROGRAM).try_exists().unwrap() {
         return println!("skipped: logrotate is not installed");
     }
-    for method in [Method::Create, Method::CopyTruncate] {
+    for method in [Method::Create, Method::CopyTruncate, Method::RenameCopy] {
         for compress in [Compress::Never, Compress::AtOnce, Compress::Delayed] {
-            for (olddir, dateext) in [(OldDir::None, false), (OldDir::None, true), (OldDir::Listed, false)] {
-                compare(Style { method, compress, olddir, dateext, keep: 2 });
+            for (olddir, naming) in [
+                (OldDir::None, Naming::Number),
+                (OldDir::None, Naming::Date),
+                (OldDir::None, Naming::NumberWithin('.')),
+                (OldDir::Listed, Naming::Number),
+            ] {
+                compare(Style { method, compress, olddir, naming, keep: 2 });
             }
         }
     }
@@ -129,7 +141,8 @@ async fn each_line_is_stored_once_while_logrotate_compresses() {
         return println!("skipped: logrotate is not installed");
     }
     for method in [Method::Create, Method::CopyTruncate] {
-        let style = Style { method, compress: Compress::AtOnce, olddir: OldDir::None, dateext: false, keep: TURNS };
+        let style =
+            Style { method, compress: Compress::AtOnce, olddir: OldDir::None, naming: Naming::Number, keep: TURNS };
         println!("{method:?}");
         let files = Files::new();
         files.append("app.log", &lines(0..1));
@@ -147,4 +160,45 @@ async fn each_line_is_stored_once_while_logrotate_compresses() {
         source.kept.assert_all(1 + TURNS * 20);
         source.stop().await;
     }
+}
+
+/// Rotates a log shortly after each of several bursts, in real time. Returns the numbers of events and of gaps.
+async fn rotate_after_bursts(method: Method, compress: Compress, pauses: &[u64]) -> (usize, usize) {
+    let style = Style { method, compress, olddir: OldDir::None, naming: Naming::Number, keep: 30 };
+    let files = Files::new();
+    files.append("app.log", "");
+    let source = TestSource::start(with(&files, "app.log", Format::Detect, false), &files.state()).await;
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    for (turn, pause) in pauses.iter().enumerate() {
+        for line in 0..3 {
+            files.append("app.log", &format!("2026-08-01T12:00:{turn:02}+00:00 INFO r{turn} line{line}\n"));
+        }
+        tokio::time::sleep(Duration::from_millis(*pause)).await;
+        rotate(&files.path(""), &configuration(&files.path("app.log"), style, turn));
+        tokio::time::sleep(Duration::from_secs(3)).await;
+    }
+    files.append("app.log", "2026-08-01T12:01:00+00:00 INFO last\n");
+    source.kept.all_quiet().await;
+    source.kept.all_quiet().await;
+    let kept = std::sync::Arc::clone(&source.kept);
+    source.stop().await;
+    (kept.count(), kept.gaps())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_burst_right_before_logrotate_is_stored_without_a_gap() {
+    if !Path::new(PROGRAM).try_exists().unwrap() {
+        return println!("skipped: logrotate is not installed");
+    }
+    let styles = [
+        (Method::RenameCopy, Compress::Never),
+        (Method::RenameCopy, Compress::AtOnce),
+        (Method::Create, Compress::AtOnce),
+    ];
+    let cases: Vec<_> =
+        styles.iter().flat_map(|style| [[400; 4], [0; 4], [50, 0, 200, 100]].map(|pauses| (*style, pauses))).collect();
+    let runs = cases.iter().map(|((method, compress), pauses)| rotate_after_bursts(*method, *compress, pauses));
+    let outcomes = futures::future::join_all(runs).await;
+    let wrong: Vec<_> = cases.iter().zip(outcomes).filter(|(_, outcome)| *outcome != (13, 0)).collect();
+    assert!(wrong.is_empty(), "{wrong:?}");
 }

@@ -18,7 +18,7 @@ use std::path::Path;
 use tempfile::TempDir;
 use vigil_ingest::Format;
 
-use rotate::{Compress, Method, OldDir, Style};
+use rotate::{Compress, Method, Naming, OldDir, Style};
 use world::{Route, Setup, Step, World};
 
 /// Histories that reach a rare state of the reader. They keep their meaning only while the dice stay the same.
@@ -52,8 +52,23 @@ impl Dice {
             method: self.pick(&[Method::Create, Method::CopyTruncate]),
             compress: self.pick(&[Compress::Never, Compress::AtOnce, Compress::Delayed]),
             olddir: self.pick(&[OldDir::None, OldDir::None, OldDir::Listed, OldDir::Unlisted]),
-            dateext: self.pick(&[false, true]),
+            naming: self.pick(&[Naming::Number, Naming::Date]),
             keep: self.pick(&[2, 4, 30]),
+        }
+    }
+
+    /// Turns some styles into less common ones.
+    fn vary(&mut self, style: &mut Style) {
+        if self.below(3) == 0 {
+            style.method = Method::RenameCopy;
+            // A plain copy of a log that was last seen empty is a possible gap, which the judge allows only where files
+            // are compressed. A delay still leaves the newest copy plain.
+            style.compress = self.pick(&[Compress::AtOnce, Compress::Delayed, Compress::Delayed]);
+        }
+        if self.below(3) == 0 {
+            style.naming = Naming::NumberWithin(self.pick(&['.', '-']));
+            // Such names are not trusted before a known file has got one, so that file must not expire unseen.
+            style.keep = 30;
         }
     }
 
@@ -78,11 +93,17 @@ impl Dice {
 
 fn history(seed: u64) -> (Setup, Vec<Step>) {
     let mut dice = Dice(blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof());
-    let styles = (0..=dice.below(2)).map(|_| dice.style()).collect();
+    let mut styles: Vec<Style> = (0..=dice.below(2)).map(|_| dice.style()).collect();
     let format = dice.pick(&[Format::Lines, Format::Detect]);
     let matches_rotated_names = dice.pick(&[false, true]);
-    let steps = (0..80).map(|_| dice.step()).collect();
+    let mut steps: Vec<Step> = (0..80).map(|_| dice.step()).collect();
     let route = dice.pick(&[Route::Absolute, Route::Relative, Route::Linked]);
+    if !RARE_SEEDS.contains(&seed) {
+        styles.iter_mut().for_each(|style| dice.vary(style));
+        for _ in 0..dice.pick(&[0, 0, 1, 4]) {
+            steps.insert(dice.below(steps.len()), Step::RenameSource);
+        }
+    }
     (Setup { styles, format, matches_rotated_names, route }, steps)
 }
 

@@ -77,6 +77,7 @@ struct Node {
     began: Instant,
     store: Arc<Mutex<Store>>,
     is_killed: AtomicBool,
+    affordable_files: usize,
     turns: Arc<Turns>,
 }
 
@@ -120,6 +121,10 @@ impl Intake for Node {
         Timestamp(self.clock.date().duration_since(SystemTime::UNIX_EPOCH).unwrap().as_nanos() as i64)
     }
 
+    fn affordable_files(&self) -> usize {
+        self.affordable_files
+    }
+
     fn instant(&self) -> Instant {
         self.began + Duration::from_millis(self.clock.now())
     }
@@ -131,6 +136,7 @@ struct Run {
     waits: Receiver<Duration>,
     running: Running,
     node: Arc<Node>,
+    positions: PathBuf,
     /// How long the source wants to wait.
     pause: Duration,
 }
@@ -143,13 +149,22 @@ pub(super) struct Reader {
     state: PathBuf,
     pub(super) store: Arc<Mutex<Store>>,
     pub(super) counts: Arc<Counts>,
+    pub(super) affordable_files: usize,
 }
 
 impl Reader {
     pub(super) fn new(state: &Path, clock: &Clock) -> Reader {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let state = state.to_owned();
-        Reader { run: None, runtime, clock: clock.clone(), state, store: Arc::default(), counts: Arc::default() }
+        Reader {
+            run: None,
+            runtime,
+            clock: clock.clone(),
+            state,
+            store: Arc::default(),
+            counts: Arc::default(),
+            affordable_files: usize::MAX,
+        }
     }
 
     pub(super) fn is_running(&self) -> bool {
@@ -164,12 +179,14 @@ impl Reader {
             began: Instant::now(),
             store: Arc::clone(&self.store),
             is_killed: AtomicBool::new(false),
+            affordable_files: self.affordable_files,
             turns: Arc::new(Turns { waits: wait_sender, go: Mutex::new(go_receiver) }),
         });
         self.counts = Arc::clone(source.counts());
+        let positions = self.state.join(format!("{}.json", source.spec.name));
         let running = self.runtime.block_on(start(&Sources::of(vec![source]), node.clone(), &self.state)).unwrap();
         let pause = next_wait(&waits);
-        self.run = Some(Run { go, waits, running, node, pause });
+        self.run = Some(Run { go, waits, running, node, positions, pause });
     }
 
     /// Applies settings that differ only in how lines are parsed, which needs no restart.
@@ -205,7 +222,7 @@ impl Reader {
     pub(super) fn kill(&mut self) {
         let Some(run) = &self.run else { return };
         run.node.is_killed.store(true, Ordering::SeqCst);
-        let path = self.state.join("it.json");
+        let path = run.positions.clone();
         let positions = path.try_exists().unwrap().then(|| fs::read(&path).unwrap());
         self.stop();
         match positions {

@@ -12,6 +12,8 @@ use super::reader::Clock;
 pub(super) enum Method {
     Create,
     CopyTruncate,
+    /// Renames the log to a temporary name, copies that file and removes it.
+    RenameCopy,
     /// Renames by date, and compresses the file before that one through a temporary file.
     Kubelet,
 }
@@ -32,12 +34,20 @@ pub(super) enum OldDir {
     Unlisted,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Naming {
+    Number,
+    Date,
+    /// The number follows this separator, and the extension stays at the end.
+    NumberWithin(char),
+}
+
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Style {
     pub(super) method: Method,
     pub(super) compress: Compress,
     pub(super) olddir: OldDir,
-    pub(super) dateext: bool,
+    pub(super) naming: Naming,
     /// How many rotated files are kept.
     pub(super) keep: usize,
 }
@@ -55,7 +65,7 @@ pub(super) enum Action {
     PackRest(PathBuf, PathBuf),
     /// Gives a file the time that the log had when it was last copied.
     Backdate(PathBuf, PathBuf),
-    /// Removes a file that was compressed.
+    /// Removes a file that was compressed or copied.
     Remove(PathBuf),
     /// Removes the last trace of what was rotated at this turn.
     Expire(PathBuf, usize),
@@ -74,10 +84,11 @@ impl Style {
     /// Returns the path that the file of rotation `turn` has when it is `age` rotations old, counted from 1.
     fn rotated(&self, log: &Path, turn: usize, age: usize) -> PathBuf {
         let name = log.file_name().unwrap().to_str().unwrap();
-        self.directory(log).join(match self.method {
-            Method::Kubelet => format!("{name}.20260801-12{turn:04}"),
-            _ if self.dateext => format!("{name}-2026{turn:04}"),
-            _ => format!("{name}.{age}"),
+        self.directory(log).join(match self.naming {
+            _ if self.method == Method::Kubelet => format!("{name}.20260801-12{turn:04}"),
+            Naming::Number => format!("{name}.{age}"),
+            Naming::Date => format!("{name}-2026{turn:04}"),
+            Naming::NumberWithin(separator) => name.replace(".log", &format!("{separator}{age}.log")),
         })
     }
 
@@ -98,20 +109,32 @@ impl Style {
         }
         let newest = self.rotated(log, turn, 1);
         let log = log.to_owned();
+        let temporary = log.with_added_extension("tmp");
         actions.extend(match self.method {
-            Method::CopyTruncate => [
+            Method::CopyTruncate => vec![
                 Action::CopyHalf(log.clone(), newest.clone()),
                 Action::CopyRest(log.clone(), newest.clone()),
                 Action::Truncate(log.clone()),
             ],
             Method::Create | Method::Kubelet => {
-                [Action::Rename(log.clone(), newest.clone()), Action::Create(log.clone()), Action::Reopen]
+                vec![Action::Rename(log.clone(), newest.clone()), Action::Create(log.clone()), Action::Reopen]
+            }
+            Method::RenameCopy => {
+                vec![
+                    Action::Rename(log.clone(), temporary.clone()),
+                    Action::Create(log.clone()),
+                    Action::Reopen,
+                    Action::CopyHalf(temporary.clone(), newest.clone()),
+                    Action::CopyRest(temporary.clone(), newest.clone()),
+                    Action::Remove(temporary.clone()),
+                ]
             }
         });
         if self.compress == Compress::AtOnce {
             actions.extend(self.pack(newest.clone()));
-            if self.method == Method::CopyTruncate {
-                actions.insert(actions.len() - 1, Action::Backdate(newest.with_added_extension("gz"), log));
+            if self.method != Method::Create {
+                let copied = if self.method == Method::RenameCopy { temporary } else { log };
+                actions.insert(actions.len() - 1, Action::Backdate(newest.with_added_extension("gz"), copied));
             }
         }
         if let Some(expired) = turn.checked_sub(self.keep) {

@@ -9,7 +9,7 @@ use tempfile::TempDir;
 use vigil_ingest::{Format, InputKind, Source, Spec};
 
 use super::reader::{Clock, Reader};
-use super::rotate::{Action, Compress, Disk, Method, OldDir, Style, open};
+use super::rotate::{Action, Compress, Disk, Method, Naming, OldDir, Style, open};
 
 /// A step. Each is possible in any state, so that a history can be shrunk by leaving steps out.
 #[derive(Clone, Copy, Debug)]
@@ -31,6 +31,8 @@ pub(super) enum Step {
     /// The globs change between the name of the log alone and all names that begin with it.
     EditPaths,
     EditLabels,
+    /// The source gets the next of three names.
+    RenameSource,
 }
 
 /// What stays the same throughout a history, or is so at its start.
@@ -118,6 +120,7 @@ pub(super) struct World {
     /// When the reader looked at its files.
     pub(super) polls: Vec<u64>,
     setup: Setup,
+    renamings: usize,
     /// The directory, as the globs name it.
     root: PathBuf,
     _directory: TempDir,
@@ -137,6 +140,7 @@ impl World {
             kills: Vec::new(),
             polls: Vec::new(),
             setup: setup.clone(),
+            renamings: 0,
             root: setup.route.to(root.path()),
             _directory: root,
         };
@@ -159,8 +163,9 @@ impl World {
         paths.push(format!("{root}/logs/*/files/old/*"));
         paths.push(format!("{root}/pods/*/*/*.log"));
         let kubernetes = Some(vigil_ingest::Kubernetes { labels: false, api: None, service_account: String::new() });
+        let name = ["it", "shop", "app"][self.renamings % 3].to_owned();
         let mut source =
-            crate::source(Spec { paths, kubernetes, ..crate::spec(InputKind::File, None) }, self.setup.format);
+            crate::source(Spec { name, paths, kubernetes, ..crate::spec(InputKind::File, None) }, self.setup.format);
         source.decoder_config.labels.push(("edited".to_owned(), self.clock.now().to_string()));
         source
     }
@@ -200,6 +205,11 @@ impl World {
             Step::Kill => {}
             Step::EditPaths => {
                 self.setup.matches_rotated_names ^= true;
+                self.end(Reader::stop);
+                self.start();
+            }
+            Step::RenameSource => {
+                self.renamings += 1;
                 self.end(Reader::stop);
                 self.start();
             }
@@ -300,8 +310,8 @@ impl World {
             let now = self.clock.now();
             let current = writer.generations.last_mut().unwrap();
             match action {
-                Action::CopyHalf(..) => current.is_being_copied = true,
-                Action::CopyRest(..) => current.copied = Some(now),
+                Action::CopyHalf(from, _) if from == writer.log => current.is_being_copied = true,
+                Action::CopyRest(from, _) if from == writer.log => current.copied = Some(now),
                 Action::Rename(from, _) if from == writer.log => current.rotated = Some(now),
                 Action::Create(_) => current.succeeded = Some(now),
                 Action::Truncate(_) | Action::Reopen => {
@@ -321,7 +331,7 @@ impl World {
             method: Method::Kubelet,
             compress: Compress::Delayed,
             olddir: OldDir::None,
-            dateext: true,
+            naming: Naming::Date,
             keep: 4,
         };
         self.add_writer(&format!("pods/shop_job-{number}_uid/main/0.log"), style);
