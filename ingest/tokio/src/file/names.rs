@@ -95,13 +95,13 @@ fn without_numbers(name: &str) -> Vec<&str> {
     words(name).filter(|word| !is_number(word)).collect()
 }
 
-/// Returns whether `name` has the words of `of` in order, with only numbers between them and anything after.
+/// Returns whether `name` has the words of `of` in order, with only numbers and times between them and anything after.
 fn has_words(name: &str, of: &str) -> bool {
     let mut wanted = words(of).peekable();
     for word in words(name) {
         match wanted.peek() {
             Some(next) if *next == word => drop(wanted.next()),
-            Some(_) if !is_number(word) => return false,
+            Some(_) if !is_time(word) => return false,
             _ => {}
         }
     }
@@ -120,6 +120,7 @@ mod tests {
             assert!(is_rotated(&format!("/old/{name}"), "/var/log/app.log"), "{name}");
         }
         assert!(is_rotated("app.log.2.gz", "app.log.1"));
+        assert!(is_rotated("app-2027-01-09T02-45-01.000.log.gz", "app.log"));
         assert!(is_rotated("app.log.1", "app.log.tmp") && !is_rotated("app.log", "app.log.tmp"));
         for (name, original) in [("a.log", "b.log"), ("web-2.log", "web-1.log"), ("app.log.2", "app.log.1"), ("a", "a")]
         {

@@ -6,7 +6,7 @@ use std::io;
 use super::Watcher;
 use super::find::{Files, FoundFile};
 use super::input::{Content, Likeness};
-use super::mark::{FileId, HEAD_BYTES, Mark, SECOND, Stage};
+use super::mark::{FileId, HEAD_BYTES, Mark, SECOND, Stage, written};
 use super::reading::Span;
 
 /// A copy is dated when it ends, which may be a little after the last write to its original.
@@ -127,12 +127,15 @@ impl Unknown<'_> {
         let takes_its_place = self.found.path == mark.path;
         // As after rsync or an editor.
         let is_longer_version = takes_its_place && (1..self.found.size).contains(&mark.at);
+        // As after a move to another disk. Only lines without a time can be written anew with the same text.
+        let is_same_version =
+            takes_its_place && self.found.size == mark.size && (self.found.written == mark.written || is_dated(head));
         let is_timely = match mark.stage {
             Stage::Unrecorded | Stage::Live => true,
             Stage::Rotated if takes_its_place || self.content.packed => true,
             Stage::Rotated | Stage::Closed => self.found.written <= mark.written,
         };
-        (is_longer_version || mark.is_distinctive() && is_timely) && mark.begins_like(head)
+        (is_longer_version || is_same_version || mark.is_distinctive() && is_timely) && mark.begins_like(head)
     }
 
     /// The file is too short for a proof, so it must be no newer than the original, or that was truncated just now.
@@ -183,7 +186,7 @@ impl Unknown<'_> {
             if !mark.map_or(Ok(true), |mark| mark.fits_ends_of(&original))? {
                 return Ok(Relation::Unclear);
             }
-            if !is_copy {
+            if !is_copy || self.is_written_again(head, &original)? {
                 continue;
             }
             let is_certain = self.content.packed || mark.is_some_and(Mark::is_distinctive);
@@ -196,4 +199,18 @@ impl Unknown<'_> {
         }
         Ok(Relation::Unrelated)
     }
+
+    /// Returns whether the log was written to after this short copy of it was made, and yet is no longer. It was then
+    /// truncated and has got the same lines again, so reading the copy stores each of them as often as it was written.
+    fn is_written_again(&self, head: &[u8], log: &File) -> io::Result<bool> {
+        let metadata = log.metadata()?;
+        let may_repeat = self.found.log.is_some() && head.len() < HEAD_BYTES && !is_dated(head);
+        Ok(may_repeat && metadata.len() == head.len() as u64 && written(&metadata) > self.found.written + COPY_LAG)
+    }
+}
+
+/// Returns whether a text has a year and a time of day.
+fn is_dated(text: &[u8]) -> bool {
+    let has_time = text.windows(8).any(|time| matches!(time, [b'0'..=b'2', _, b':', _, _, b':', _, b'0'..=b'9']));
+    has_time && text.windows(4).any(|year| matches!(year, [b'2', b'0', b'0'..=b'9', b'0'..=b'9']))
 }

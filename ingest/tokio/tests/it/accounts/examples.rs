@@ -388,6 +388,40 @@ fn files_that_come_back_with_other_inodes_are_not_read_again() {
 }
 
 #[test]
+fn a_short_file_that_is_replaced_by_itself_is_not_read_again() {
+    for (line, keeps_time, lines) in [("ok\n", true, 1), ("2027-01-09 02:00:00 ok\n", false, 1), ("ok\n", false, 2)] {
+        let mut scene = Scene::new();
+        scene.write("app.log", line);
+        scene.start(scene.spec("*"));
+        scene.reader.stop();
+        let modified = fs::metadata(scene.path("app.log")).unwrap().modified().unwrap();
+        scene.write(".draft", line);
+        if keeps_time {
+            open(&scene.path(".draft")).set_modified(modified).unwrap();
+        }
+        fs::rename(scene.path(".draft"), scene.path("app.log")).unwrap();
+        scene.start(scene.spec("*"));
+        assert_eq!(scene.finish().0, lines, "{line}");
+    }
+}
+
+#[test]
+fn a_line_that_is_written_again_after_copytruncate_counts_twice() {
+    let packed = zstd::encode_all(&b"backup ok\n"[..], 1).unwrap();
+    for (name, copy) in [("app.log.1", b"backup ok\n".to_vec()), ("app.log.1.zst", packed)] {
+        let mut scene = Scene::new();
+        scene.write("app.log", "backup ok\n");
+        scene.start(scene.spec("app.log"));
+        scene.reader.stop();
+        scene.write(name, copy);
+        scene.reader.run_for(60);
+        scene.write("app.log", "backup ok\n");
+        scene.start(scene.spec("app.log"));
+        assert_eq!(scene.finish(), (2, 0), "{name}");
+    }
+}
+
+#[test]
 fn excluded_files_are_neither_read_nor_missed() {
     let mut scene = Scene::new();
     for (name, range) in [("a/app.log", 0..1), ("a/debug.log", 1..3), ("b/app.log", 3..7)] {
