@@ -202,6 +202,8 @@ impl Lookup {
             Scope::All => true,
             _ if !stream.is_pushed() => true,
             Scope::Stream => stream.has_label(&field.name),
+            // The line is no label, and must not stand in for the `message` that a parser finds in it.
+            Scope::Sent if field.name == LINE_FIELD && stream.has_raw_line() => false,
             Scope::Sent => !stream.hides(&field.name),
             Scope::None => false,
         };

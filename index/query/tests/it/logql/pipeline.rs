@@ -100,6 +100,15 @@ fn fields_that_were_gained_from_the_line_change_no_answer() {
 }
 
 #[test]
+fn a_parsed_label_may_be_named_like_the_field_of_the_line() {
+    for (line, parser) in [(r#"{"message":"paid"}"#, "json"), ("message=paid", "logfmt")] {
+        let answer = |stages| Event::pushed(line).answer(&format!(r#"{{app="shop"}} | {parser} | {stages}"#));
+        assert!(answer(r#"message="paid""#).is_some() && answer(r#"message!="paid""#).is_none(), "{parser}");
+        assert_eq!(answer(r#"line_format "{{.message}}""#).expect("it passes").line, "paid");
+    }
+}
+
+#[test]
 fn other_events_keep_their_fields_and_get_no_errors() {
     let event = Event([("message", "n=2 words"), ("n", "1"), ("severity", "warn"), ("took", "slow")].into());
     let line = event.answer(r#"{n="1"} | json | logfmt | __error__="" | level="warn""#).expect("it passes");
