@@ -13,9 +13,22 @@
 use crate::Severity;
 use crate::formats::log::level_among_first_words;
 
-/// How runtimes begin the report of an exception that nothing has caught.
-const CRASHES: [&str; 5] =
-    ["Exception in thread ", "Unhandled exception. ", "Unhandled Exception: ", "panic: ", "fatal error: "];
+/// How runtimes and shells begin the report of a crash.
+const CRASHES: [&str; 13] = [
+    "# A fatal error has been detected",
+    "Aborted (core dumped)",
+    "Bus error (core dumped)",
+    "Exception in thread ",
+    "FATAL ERROR: ",
+    "Fatal Python error: ",
+    "Illegal instruction (core dumped)",
+    "Segmentation fault",
+    "Unhandled Exception: ",
+    "Unhandled exception. ",
+    "fatal error: ",
+    "panic: ",
+    "terminate called ",
+];
 /// Parts of words with which a message of any level introduces a trace.
 const TROUBLE: [&str; 12] =
     ["err", "exception", "fail", "trace", "stack", "unable", "not", "n't", "retry", "caught", "ignor", "timeout"];

@@ -61,12 +61,13 @@ pub(crate) fn is_object(text: &str) -> bool {
     text.starts_with("{\"") && text.ends_with('}')
 }
 
-/// Whether a line is a JSON event, unlike an object printed below a message, which has no time and level.
+/// Whether a line is a JSON event, with two of time, level and message. An object that is printed below a message is not.
 pub(crate) fn is_event(line: &str) -> bool {
     let has = |names: &[&str]| names.iter().any(|name| line.contains(name));
-    is_object(line.trim_end())
-        && has(&["\"time\"", "\"ts\"", "\"timestamp\"", "\"@timestamp\"", "\"t\""])
-        && has(&["\"level\"", "\"lvl\"", "\"severity\"", "\"msg\"", "\"message\""])
+    let has_time = || has(&["\"time\"", "\"ts\"", "\"timestamp\"", "\"@timestamp\"", "\"t\""]);
+    let has_level = || has(&["\"level\"", "\"lvl\"", "\"severity\""]);
+    let has_message = || has(&["\"msg\"", "\"message\""]);
+    is_object(line.trim_end()) && if has_level() { has_time() || has_message() } else { has_time() && has_message() }
 }
 
 /// Discards the fields of a parser that failed.

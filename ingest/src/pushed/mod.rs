@@ -239,7 +239,8 @@ impl Pushed {
             Selection::Structured if self.is_empty() && is_prose(line) => false,
             // Whoever knows the level has the event already. Its message may well begin with a time of day.
             Selection::Structured if has_level() => {
-                is_object(line.trim()) || line.contains('=') && logfmt::is_certain(line)
+                let begins_with_pair = || line.trim_start().split(' ').next().is_some_and(|word| word.contains('='));
+                is_object(line.trim()) || begins_with_pair() && logfmt::is_certain(line)
             }
             Selection::Structured => true,
         }

@@ -240,15 +240,19 @@ fn syslog_reads_the_level_of_a_forwarded_line() {
 }
 
 #[test]
-fn a_crash_below_a_routine_line_is_an_error_of_its_own() {
-    for level in ["DEBUG", "INFO"] {
-        let first = format!("2026-08-15 12:00:00 {level} tick");
-        let lines = [&first, "Traceback (most recent call last):", "  File \"a.py\", line 1", "KeyError: 7"];
-        let request =
-            [Vec::from_iter(lines.map(|line| Sent { file: 0, offset: 0, line: line.to_owned(), time: None }))];
+fn a_crash_or_an_event_below_a_routine_line_is_an_error_of_its_own() {
+    let errors = [
+        "Traceback (most recent call last):\n  File \"a.py\", line 1\nKeyError: 7",
+        "Segmentation fault (core dumped)",
+        r#"{"level":"error","msg":"payment lost"}"#,
+    ];
+    for (level, error) in ["DEBUG", "INFO"].into_iter().flat_map(|level| errors.map(|error| (level, error))) {
+        let text = format!("2026-08-15 12:00:00 {level} tick\n").repeat(4) + error;
+        let sent = |line: &str| Sent { file: 0, offset: 0, line: line.to_owned(), time: None };
+        let request = [Vec::from_iter(text.lines().map(sent))];
         for door in Door::all() {
             let levels = Vec::from_iter(door.send(&request, &detecting()).into_iter().map(|event| event.level));
-            assert_eq!(levels, [Some(level.to_lowercase()), Some("error".to_owned())], "{door:?}");
+            assert_eq!(levels[3..], [Some(level.to_lowercase()), Some("error".to_owned())], "{door:?}: {error}");
         }
     }
 }
