@@ -90,6 +90,8 @@ pub(crate) struct Inputs {
     progress: Progress,
     /// Whether the running sources have the default of detecting the format of pushed lines.
     detects_pushed_lines: bool,
+    /// Whether the last poll found other defaults in the cluster.
+    differs_from_founder: bool,
     /// The files that the stages of fleet settings read.
     fleet_files: Vec<Watched>,
     /// Why a change of those files was not taken up.
@@ -200,6 +202,7 @@ impl Inputs {
             own_defaults: defaults::edition_of(&settings.data_dir),
             progress: Progress::new(fleet.ledger.me()),
             detects_pushed_lines: false,
+            differs_from_founder: false,
             fleet_files: Vec::new(),
             stale_files: None,
             plugin_inputs: PluginInputs::default(),
@@ -266,18 +269,29 @@ impl Inputs {
 
     /// Applies changes of the settings files and certificates.
     async fn poll(&mut self) {
-        let has_other_defaults = self.detects_pushed_lines != self.should_detect_pushed_lines();
-        if self.adopt_new_file() || self.changed() || has_other_defaults {
-            // A reload that is refused is not repeated before a file changes.
-            self.detects_pushed_lines = self.should_detect_pushed_lines();
+        if self.adopt_new_file() || self.changed() {
             self.reload().await;
         }
+        self.follow_founder().await;
         self.poll_fleet_files().await;
         self.state.threat_feeds.fetch_due();
         self.refresh_certificates();
     }
 
-    /// A line must mean the same at every member, so one that joins follows the founder.
+    /// A line must mean the same at every member, so one that joins takes the founder's defaults.
+    async fn follow_founder(&mut self) {
+        let detects = self.should_detect_pushed_lines();
+        let differed_before = std::mem::replace(&mut self.differs_from_founder, detects != self.detects_pushed_lines);
+        // The founder's first record arrives a moment before the one with its defaults, so one look proves nothing.
+        if !(differed_before && self.differs_from_founder) {
+            return;
+        }
+        self.detects_pushed_lines = detects;
+        if let Err(why) = self.read_again().await {
+            tracing::warn!(settings_problem = %why, "the cluster's defaults apply once the settings can be reloaded");
+        }
+    }
+
     fn should_detect_pushed_lines(&self) -> bool {
         defaults::edition_of_cluster(self.fleet.ledger.members(), self.own_defaults) >= defaults::DETECTS_PUSHED_LINES
     }
