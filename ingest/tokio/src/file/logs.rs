@@ -90,6 +90,11 @@ impl Logs {
         self.0.contains_key(path)
     }
 
+    /// Returns the name that rotation knows a log by. That of a link to it says nothing.
+    pub(super) fn real_name<'l>(&'l self, log: &'l str) -> &'l str {
+        self.0.get(log).map_or_else(|| names::file_name(log), |log| &log.name)
+    }
+
     pub(super) fn directory(&self, path: &str) -> Option<&str> {
         Some(&self.0.get(path)?.directory)
     }
@@ -107,7 +112,7 @@ impl Logs {
     /// Returns whether rotation may have given `path` to a file of `log`. Logs in other directories often have the
     /// same name, as those of pods do.
     pub(super) fn may_be_rotated(&self, path: &str, log: &str) -> bool {
-        let name = self.0.get(log).map_or_else(|| names::file_name(log), |log| &log.name);
+        let name = self.real_name(log);
         if names::file_name(path) == name || !names::is_rotated(path, name) {
             return false;
         }

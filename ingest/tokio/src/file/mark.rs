@@ -10,6 +10,7 @@ use std::os::unix::fs::{FileExt, MetadataExt};
 use serde::{Deserialize, Serialize};
 
 use super::input::Content;
+use super::logs::Logs;
 use super::names;
 use super::reading::Span;
 
@@ -215,8 +216,8 @@ impl Mark {
 
     /// Returns whether the content may appear under this path after a rotation. Short content can occur in several
     /// files, so then the names must match.
-    pub(super) fn may_be_called(&self, path: &str) -> bool {
-        self.is_distinctive() || names::is_rotated(path, &self.path)
+    pub(super) fn may_be_called(&self, path: &str, logs: &Logs) -> bool {
+        self.is_distinctive() || names::is_rotated(path, logs.real_name(&self.path))
     }
 
     /// Returns whether the content read is long enough to be unique. Head and tail together cover all of any shorter

@@ -129,7 +129,7 @@ impl Unknown<'_> {
         let is_longer_version = takes_its_place && (1..self.found.size).contains(&mark.at);
         // As after a move to another disk. Only lines without a time can be written anew with the same text.
         let is_same_version =
-            takes_its_place && self.found.size == mark.size && (self.found.written == mark.written || is_dated(head));
+            self.found.size == mark.size && (self.found.written == mark.written || takes_its_place && is_dated(head));
         let is_timely = match mark.stage {
             Stage::Unrecorded | Stage::Live => true,
             Stage::Rotated if takes_its_place || self.content.packed => true,
@@ -162,7 +162,8 @@ impl Unknown<'_> {
         };
         let resembles = |mark: &&Mark| {
             let is_cut_short = head.len() < mark.head.length && self.is_rotated_from(mark);
-            !mark.packed && (is_cut_short || mark.begins_like(head) && mark.may_be_called(&self.found.path))
+            !mark.packed
+                && (is_cut_short || mark.begins_like(head) && mark.may_be_called(&self.found.path, positions.logs()))
         };
         let resembling = positions.known().filter(may_be_derived).filter(resembles).map(|mark| mark.id);
         // Nothing may have been read yet of the log's current file.

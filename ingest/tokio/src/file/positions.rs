@@ -217,8 +217,9 @@ impl Positions {
 
     /// Returns whether a file that no glob matches was read under a log's name.
     pub(super) fn is_renamed(&self, id: FileId, file: &FoundFile) -> bool {
-        self.get(id)
-            .is_some_and(|mark| mark.path != file.path && mark.may_be_called(&file.path) && self.logs.has(&mark.path))
+        self.get(id).is_some_and(|mark| {
+            mark.path != file.path && mark.may_be_called(&file.path, &self.logs) && self.logs.has(&mark.path)
+        })
     }
 
     pub(super) fn get(&self, id: FileId) -> Option<&Mark> {

@@ -422,6 +422,59 @@ fn a_line_that_is_written_again_after_copytruncate_counts_twice() {
 }
 
 #[test]
+fn a_short_log_in_a_renamed_directory_survives_a_move_to_another_disk() {
+    let mut scene = Scene::new();
+    scene.write("old/app.log", lines(0..3));
+    scene.start(scene.spec("*/*.log"));
+    fs::rename(scene.path("old"), scene.path("new")).unwrap();
+    scene.reader.run_for(6);
+    scene.write("old/app.log", lines(3..6));
+    scene.reader.run_for(6);
+    scene.reader.stop();
+    let modified = fs::metadata(scene.path("new/app.log")).unwrap().modified().unwrap();
+    fs::copy(scene.path("new/app.log"), scene.path(".draft")).unwrap();
+    open(&scene.path(".draft")).set_modified(modified).unwrap();
+    fs::rename(scene.path(".draft"), scene.path("new/app.log")).unwrap();
+    scene.start(scene.spec("*/*.log"));
+    assert_eq!(scene.finish(), (6, 0));
+}
+
+#[test]
+fn a_short_log_behind_a_link_is_read_once_through_the_rotations_of_the_kubelet() {
+    for steps in ["wwrw|wrwrw|wrw", "w|wrwrw|rw", "w|rwrwrw|wrwrw"] {
+        let mut scene = Scene::new();
+        scene.write("pod/0.log", "");
+        std::os::unix::fs::symlink(scene.path("pod/0.log"), scene.path("link.log")).unwrap();
+        scene.start(scene.spec("*.log"));
+        let (mut written, mut rotations) = (0, 0);
+        for step in steps.chars() {
+            let rotated = |turn: usize| format!("pod/0.log.20270109-03300{turn}");
+            match step {
+                '|' if scene.reader.is_running() => scene.reader.stop(),
+                '|' => scene.start(scene.spec("*.log")),
+                'w' => {
+                    scene.disk.append(&open(&scene.path("pod/0.log")), lines(written..written + 3).as_bytes());
+                    written += 3;
+                }
+                _ => {
+                    if let Ok(text) = fs::read(scene.path(&rotated(rotations))) {
+                        scene.write(&(rotated(rotations) + ".zst"), zstd::encode_all(&text[..], 1).unwrap());
+                        fs::remove_file(scene.path(&rotated(rotations))).unwrap();
+                    }
+                    rotations += 1;
+                    fs::rename(scene.path("pod/0.log"), scene.path(&rotated(rotations))).unwrap();
+                    scene.write("pod/0.log", "");
+                }
+            }
+            if step != 'r' {
+                scene.reader.run_for(if step == '|' { 6 } else { 0 });
+            }
+        }
+        assert_eq!(scene.finish().0, written, "{steps}");
+    }
+}
+
+#[test]
 fn excluded_files_are_neither_read_nor_missed() {
     let mut scene = Scene::new();
     for (name, range) in [("a/app.log", 0..1), ("a/debug.log", 1..3), ("b/app.log", 3..7)] {
