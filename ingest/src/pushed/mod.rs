@@ -329,12 +329,12 @@ pub(crate) fn is_stamped(line: &str) -> bool {
     }
 }
 
-/// Whether a line has a level other than `INFO` near its start, as loggers write it.
+/// Whether a line begins like a logger's pairs, or has a level other than `INFO` near its start.
 fn names_level(line: &str) -> bool {
     let start = &line.as_bytes()[..line.len().min(HEADER_BYTES_MAX)];
     let mut words = start.split(|byte| !byte.is_ascii_alphabetic());
     let is_level = |word: &[u8]| matches!(word, b"DEBUG" | b"WARN" | b"WARNING" | b"ERROR" | b"CRITICAL" | b"FATAL");
-    start.starts_with(b"level=") || words.any(is_level)
+    ["level=", "time=", "ts="].iter().any(|pair| line.starts_with(pair)) || words.any(is_level)
 }
 
 /// Whether a sender has said what the level of an event is.

@@ -64,7 +64,8 @@ pub(super) enum Joining {
 impl Joining {
     fn of(sender: &Part, config: &DecoderConfig) -> Joining {
         let names_file = |(name, value): (&str, Value<'_>)| {
-            name.contains("file") || name.ends_with("path") || value.as_str().is_some_and(|text| text.ends_with(".log"))
+            let is_path = |text: &str| text.ends_with(".log") || name == "source" && text.starts_with('/');
+            name.contains("file") || name.ends_with("path") || value.as_str().is_some_and(is_path)
         };
         if sender.states_level() {
             Joining::Never

@@ -230,8 +230,13 @@ fn reading_a_line_reveals_nothing_that_a_pattern_masks() {
 
 #[test]
 fn syslog_reads_the_level_of_a_forwarded_line() {
-    let lines =
-        ["[ERROR] no", "ERROR:root:no", "10:00:00.123 [main] ERROR c.Pay - no", r#"level=error msg="db down" no"#];
+    let lines = [
+        "[ERROR] no",
+        "ERROR:root:no",
+        "10:00:00.123 [main] ERROR c.Pay - no",
+        r#"level=error msg="db down" no"#,
+        r#"time=2026-08-15T12:00:00Z level=error msg="db down" user=al retry"#,
+    ];
     for line in lines {
         assert_eq!(send_line(Door::Syslog, line, &detecting()).level.as_deref(), Some("error"), "{line}");
     }
@@ -255,4 +260,10 @@ fn a_crash_or_an_event_below_a_routine_line_is_an_error_of_its_own() {
             assert_eq!(levels[3..], [Some(level.to_lowercase()), Some("error".to_owned())], "{door:?}: {error}");
         }
     }
+}
+
+#[test]
+fn a_path_in_the_field_source_names_a_file() {
+    let documents = [ERROR, "on a second line"].map(|line| json!({"message": line, "source": "/var/log/shop"}));
+    assert_eq!(send(detecting(), &documents).0.lines().count(), 1);
 }
