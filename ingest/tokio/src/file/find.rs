@@ -146,9 +146,11 @@ impl Globs {
 
     /// Finds the files. `watch` gets each directory in which a new entry may lead to a match, before it is listed.
     pub(super) fn files(&self, watch: &mut dyn FnMut(&Path)) -> Matches {
-        let mut walk = Walk { globs: self, watch, matches: Matches::default(), has_file: false };
+        let mut walk =
+            Walk { globs: self, watch, matches: Matches::default(), has_file: false, visited: BTreeSet::new() };
         for glob in &self.paths {
             walk.has_file = false;
+            walk.visited.clear();
             let earlier_problems = walk.matches.problems.len();
             walk.descend(Path::new(""), &glob.parts);
             if !walk.has_file && walk.matches.problems.len() == earlier_problems {
@@ -166,6 +168,8 @@ struct Walk<'w> {
     matches: Matches,
     /// The current glob has matched a file, even if that is excluded.
     has_file: bool,
+    /// The directories that a `**` has listed, each with the number of parts that were left. Links may form a loop.
+    visited: BTreeSet<(FileId, usize)>,
 }
 
 impl Walk<'_> {
@@ -193,10 +197,14 @@ impl Walk<'_> {
 
     /// Descends into the entries that match `part`, the first of `parts`.
     fn list(&mut self, directory: &Path, part: &Pattern, parts: &[Pattern]) -> io::Result<()> {
-        (self.watch)(directory);
-        let mut entries = fs::read_dir(Path::new(".").join(directory))?.collect::<io::Result<Vec<_>>>()?;
-        entries.sort_by_cached_key(fs::DirEntry::file_name);
         let is_recursive = part.as_str() == "**";
+        let reachable = Path::new(".").join(directory);
+        if is_recursive && !self.visited.insert((FileId::of(&fs::metadata(&reachable)?), parts.len())) {
+            return Ok(());
+        }
+        (self.watch)(directory);
+        let mut entries = fs::read_dir(reachable)?.collect::<io::Result<Vec<_>>>()?;
+        entries.sort_by_cached_key(fs::DirEntry::file_name);
         let below = if is_recursive { parts } else { &parts[1..] };
         if is_recursive {
             self.descend(directory, &parts[1..]);

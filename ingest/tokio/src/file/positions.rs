@@ -153,7 +153,13 @@ impl Positions {
                 self.put(mark.clone());
             }
         }
-        taken.keys().for_each(|path| self.logs.take_over(&other.logs, path));
+        for (path, (written, _)) in &taken {
+            self.logs.take_over(&other.logs, path);
+            // The other source forgot the log when it gave up the path, and has read nothing since.
+            if !self.logs.has(path) && !self.logs.has_rotated(path) {
+                self.logs.found(path, *written);
+            }
+        }
         self.gaps.unstored.extend(other.unstored_gaps().iter().filter(|gap| taken.contains_key(&gap.path)).cloned());
         self.day_first = self.day_first.or(other.day_first);
         // After a mere renaming, `from_end` must not skip the files that have appeared since.

@@ -475,6 +475,18 @@ fn a_short_log_behind_a_link_is_read_once_through_the_rotations_of_the_kubelet()
 }
 
 #[test]
+fn two_stars_follow_no_loop_of_links() {
+    let mut scene = Scene::new();
+    for (directory, range) in [("a", 0..2), ("b", 2..4)] {
+        scene.write(&format!("{directory}/app.log"), lines(range));
+        std::os::unix::fs::symlink("..", scene.path(&format!("{directory}/up"))).unwrap();
+    }
+    scene.start(scene.spec("**/*.log"));
+    assert_eq!(scene.reader.counts.unread_paths(), None);
+    assert_eq!(scene.finish(), (4, 0));
+}
+
+#[test]
 fn excluded_files_are_neither_read_nor_missed() {
     let mut scene = Scene::new();
     for (name, range) in [("a/app.log", 0..1), ("a/debug.log", 1..3), ("b/app.log", 3..7)] {
@@ -599,6 +611,26 @@ fn a_renamed_source_goes_on_where_it_was() {
             scene.start(Spec { from_end, ..scene.named(name, "*.log") });
         }
         assert_eq!(scene.finish(), (40, 0), "{from_end}");
+    }
+}
+
+#[test]
+fn a_path_that_moves_to_another_source_in_two_edits_loses_nothing() {
+    for from_end in [false, true] {
+        let mut scene = Scene::new();
+        scene.write("app.log", lines(0..10));
+        scene.write("other.log", lines(10..20));
+        scene.start(scene.named("all", "*.log"));
+        scene.reader.stop();
+        scene.start(scene.named("all", "other.log"));
+        scene.reader.run_for(30);
+        scene.reader.stop();
+        let rotated = lines(0..10) + &lines(20..25);
+        fs::remove_file(scene.path("app.log")).unwrap();
+        scene.write("app.log.1.zst", zstd::encode_all(rotated.as_bytes(), 1).unwrap());
+        scene.write("app.log", lines(25..30));
+        scene.start(Spec { from_end, ..scene.named("app", "app.log") });
+        assert_eq!(scene.finish(), (30, 0), "{from_end}");
     }
 }
 
