@@ -7,22 +7,27 @@
 //! If the decisions behind a half-stored request are unknown, these stages keep all its events. The retry then skips no
 //! further than the first attempt came: nothing is lost, and at most as many events are stored twice as were dropped.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use vigil_model::Hash;
 
 use crate::StageOutcome;
-use crate::limits::{UNFINISHED_EVENTS_MAX, UNFINISHED_REQUESTS_MAX};
+use crate::limits::{EVICTED_REQUESTS_MAX, UNFINISHED_EVENTS_MAX, UNFINISHED_REQUESTS_MAX};
 use crate::stages::key::locked;
 
 /// The outcomes of the first events of a request, or `None` if they are unknown. Concurrent attempts share them.
 type Decisions = Arc<Mutex<Option<Vec<StageOutcome>>>>;
 
-/// The requests of a pipeline that may be retried, by their key and their hash, the oldest first.
+/// The requests of a pipeline that may be retried, by their key and their hash.
 #[derive(Default)]
-pub(crate) struct Unfinished(Mutex<VecDeque<([Hash; 2], Decisions)>>);
+pub(crate) struct Unfinished {
+    /// The oldest first.
+    decided: Mutex<VecDeque<([Hash; 2], Decisions)>>,
+    /// Those whose decisions had to make room. Their events have been counted, whether or not they were stored.
+    evicted: Mutex<BTreeSet<[Hash; 2]>>,
+}
 
 /// One attempt at storing a request with an idempotency key.
 #[derive(Debug)]
@@ -44,7 +49,11 @@ pub(crate) enum Pass {
 
 impl Unfinished {
     pub(crate) fn attempt(&self, request: [Hash; 2]) -> Attempt {
-        let mut requests = locked(&self.0);
+        let mut requests = locked(&self.decided);
+        let mut evicted = locked(&self.evicted);
+        if evicted.contains(&request) {
+            return Attempt { decisions: Decisions::default(), next_event: AtomicUsize::new(0) };
+        }
         let earlier = requests.iter().position(|(known, _)| *known == request).and_then(|at| requests.remove(at));
         let decisions = earlier.map(|(_, decisions)| decisions).filter(|decisions| locked(decisions).is_some());
         let decisions = decisions.unwrap_or_else(|| Arc::new(Mutex::new(Some(Vec::new()))));
@@ -52,8 +61,12 @@ impl Unfinished {
         requests.retain(|(_, other)| Arc::strong_count(other) > 1 || count(other) > 0);
         let mut events: usize = requests.iter().map(|(_, other)| count(other)).sum();
         while (requests.len() >= UNFINISHED_REQUESTS_MAX || events > UNFINISHED_EVENTS_MAX)
-            && let Some((_, oldest)) = requests.pop_front()
+            && let Some((name, oldest)) = requests.pop_front()
         {
+            if evicted.len() == EVICTED_REQUESTS_MAX {
+                evicted.pop_first();
+            }
+            evicted.insert(name);
             events = events.saturating_sub(count(&oldest));
         }
         requests.push_back((request, Arc::clone(&decisions)));

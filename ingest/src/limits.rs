@@ -13,7 +13,9 @@ pub const SYSLOG_NAME_BYTES_MAX: usize = 128;
 pub const KEYED_BYTES_MAX: usize = 128 * 1024 * 1024;
 /// Requests with an idempotency key whose decisions a pipeline remembers for a retry; the oldest are forgotten.
 pub const UNFINISHED_REQUESTS_MAX: usize = 1_024;
-/// Events of all those requests. Each takes a byte.
+/// Forgotten requests that a pipeline still recognises, so as not to count their events again.
+pub const EVICTED_REQUESTS_MAX: usize = 65_536;
+/// Events of all remembered requests. Each takes a byte.
 pub const UNFINISHED_EVENTS_MAX: usize = 16 * 1024 * 1024;
 /// Submissions of one request that wait for the disk at once; beyond this, the socket is not read.
 pub const REQUEST_SUBMISSIONS_MAX: usize = 8;

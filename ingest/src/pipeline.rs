@@ -143,10 +143,13 @@ impl Pipeline {
         harmless.resize_with(self.steps.len(), Harmless::default);
         let mut run = |pass| {
             let steps = self.steps.iter().zip(&mut *harmless);
+            let mut may_drop = pass != Pass::Kept;
             for (step, harmless) in steps.filter(|(step, _)| pass == Pass::First || !step.stage.counts_events()) {
+                // An earlier attempt may have got another answer from this stage, and have kept the event.
+                may_drop &= !(pass == Pass::Uncounted && step.stage.remembers());
                 if let Some(scrubber) = step.stage.scrubber() {
                     scrubber.next_event(event.fields, harmless);
-                } else if step.apply_with_gains(event, config, gains) == StageOutcome::Drop && pass != Pass::Kept {
+                } else if step.apply_with_gains(event, config, gains) == StageOutcome::Drop && may_drop {
                     step.dropped.fetch_add(1, Ordering::Relaxed);
                     return StageOutcome::Drop;
                 }

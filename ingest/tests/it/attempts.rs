@@ -97,3 +97,14 @@ fn only_unfinished_requests_displace_others() {
     }
     assert!(!begin(&pipeline, "k").has_decisions());
 }
+
+#[test]
+fn a_retry_loses_nothing_after_its_decisions_have_made_room() {
+    let dns = map(&[("dns", map(&[("fields", text("message")), ("to", text("name"))]))]);
+    let pipeline = pipeline(vec![text("dedupe"), dns, map(&[("drop", text("name:known"))])]);
+    assert_eq!(send(&pipeline, begin(&pipeline, "k"), "192.0.2.1"), "192.0.2.1");
+    for n in 0..UNFINISHED_REQUESTS_MAX {
+        send(&pipeline, begin(&pipeline, &n.to_string()), "a");
+    }
+    assert_eq!(send(&pipeline, begin(&pipeline, "k"), "192.0.2.1"), "192.0.2.1 known");
+}
