@@ -48,13 +48,14 @@ pub(crate) fn is_unrelated(line: &str, event: &[u8]) -> bool {
         return false;
     }
     let message = crate::text::plain(event);
-    let is_routine = level_among_first_words(&message).is_some_and(is_routine);
+    let is_routine = match level_among_first_words(&message) {
+        Some(Severity::Info) => true,
+        // Caught exceptions are often logged at these levels. Only Python prints a crash in the same way.
+        Some(Severity::Trace | Severity::Debug) => is_traceback(line),
+        _ => false,
+    };
     let message = message.trim_end().to_ascii_lowercase();
     is_routine && !message.ends_with(':') && !TROUBLE.iter().any(|word| message.contains(word))
-}
-
-fn is_routine(level: Severity) -> bool {
-    matches!(level, Severity::Trace | Severity::Debug | Severity::Info)
 }
 
 fn is_crash(line: &str) -> bool {
