@@ -90,6 +90,11 @@ impl Logs {
         self.0.contains_key(path)
     }
 
+    /// Returns the log whose file `renamecopy` has moved to this path.
+    pub(super) fn renamed_for_copying<'p>(&self, path: &'p str) -> Option<&'p str> {
+        names::before_renamecopy(path).filter(|log| self.has(log))
+    }
+
     /// Returns the name that rotation knows a log by. That of a link to it says nothing.
     pub(super) fn real_name<'l>(&'l self, log: &'l str) -> &'l str {
         self.0.get(log).map_or_else(|| names::file_name(log), |log| &log.name)

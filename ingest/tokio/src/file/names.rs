@@ -15,8 +15,7 @@ pub(super) fn is_rotated(path: &str, original: &str) -> bool {
     }
     let (name, packed) = unpacked(file_name(path));
     let (of, _) = unpacked(file_name(original));
-    // logrotate's `renamecopy` copies `app.log.tmp` to `app.log.1`.
-    let of = of.strip_suffix(".tmp").filter(|log| *log != name).unwrap_or(of);
+    let of = before_renamecopy(of).filter(|log| *log != name).unwrap_or(of);
     // Compression comes last, when the number may have changed: `app.log.1` becomes `app.log.2.gz`.
     has_words(name, of) || packed && without_numbers(name) == without_numbers(of)
 }
@@ -49,6 +48,11 @@ pub(super) fn number_separator(path: &str, log: &str) -> Option<char> {
         let inserted = name.strip_prefix(&log[..dot])?.strip_suffix(&log[dot..])?;
         inserted.chars().next().filter(|_| inserted.strip_prefix(SEPARATORS).is_some_and(is_number))
     })
+}
+
+/// Returns `app.log` for `app.log.tmp`, which logrotate's `renamecopy` copies to `app.log.1` and then deletes.
+pub(super) fn before_renamecopy(path: &str) -> Option<&str> {
+    path.strip_suffix(".tmp")
 }
 
 /// Returns the last component of a path.

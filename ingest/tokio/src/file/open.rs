@@ -7,6 +7,7 @@ use super::Watcher;
 use super::find::{Files, FoundFile};
 use super::input::{Content, Likeness};
 use super::mark::{FileId, HEAD_BYTES, Mark, SECOND, Stage, written};
+use super::names;
 use super::reading::Span;
 
 /// A copy is dated when it ends, which may be a little after the last write to its original.
@@ -167,8 +168,11 @@ impl Unknown<'_> {
         };
         let resembling = positions.known().filter(may_be_derived).filter(resembles).map(|mark| mark.id);
         // Nothing may have been read yet of the log's current file.
-        let holder = |log| self.others.iter().find(|(_, file)| file.path == log && file.has_name).map(|(id, _)| *id);
-        let current = logs.iter().copied().filter_map(holder);
+        let holders = |log| {
+            let has_path = move |path| path == log || names::before_renamecopy(path) == Some(log);
+            self.others.iter().filter(move |(_, file)| file.has_name && has_path(&file.path)).map(|(id, _)| *id)
+        };
+        let current = logs.iter().copied().flat_map(holders);
         for id in resembling.chain(current).filter(|id| *id != self.id) {
             let original = match (open.get(&id), self.others.get(&id)) {
                 (Some(follow), _) => follow.content().file.try_clone(),
@@ -191,10 +195,11 @@ impl Unknown<'_> {
                 continue;
             }
             let is_certain = self.content.packed || mark.is_some_and(Mark::is_distinctive);
+            let is_being_copied = self.others.get(&id).is_some_and(|it| names::before_renamecopy(&it.path).is_some());
             match self.activity {
                 Activity::Resting | Activity::Old if is_certain => return Ok(Relation::Twin(id)),
                 // Short content can occur in two unrelated files.
-                Activity::Old if head.len() < HEAD_BYTES => {}
+                Activity::Old if head.len() < HEAD_BYTES && !is_being_copied => {}
                 _ => return Ok(Relation::Unclear),
             }
         }

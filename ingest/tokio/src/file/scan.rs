@@ -178,7 +178,9 @@ impl Watcher {
         // A log comes before its rotated files, which are no logs themselves.
         paths.sort_by_key(|path| path.len());
         for path in paths {
-            if !self.positions.logs().has_rotated(path) && self.positions.found_log(path, since) {
+            let logs = self.positions.logs();
+            let is_of_log = logs.has_rotated(path) || logs.renamed_for_copying(path).is_some();
+            if !is_of_log && self.positions.found_log(path, since) {
                 // After a crash, only this record would lead to its rotated files.
                 self.next_save = self.now();
             }
@@ -403,7 +405,8 @@ impl Watcher {
         // It may have been empty under its log's name.
         let log = found.log.clone().or_else(|| self.positions.get(id).map(|mark| mark.path.clone()));
         let is_wanted = log.is_some() || !found.outside;
-        let log = log.unwrap_or_else(|| found.path.clone());
+        let renamed_from = self.positions.logs().renamed_for_copying(&found.path);
+        let log = log.unwrap_or_else(|| renamed_from.unwrap_or(&found.path).to_owned());
         let start =
             Start { file: content.file.try_clone()?, id, packed: content.packed, at: 0, again: Vec::new(), log };
         match relation {

@@ -177,9 +177,14 @@ impl Case<'_> {
 
     /// A gap reaches from its offset to the next line that is stored, so each run of lost lines needs its own.
     fn every_loss_is_reported(&self) -> Result<(), String> {
-        let mut unused = self.gaps.clone();
-        // A gap at offset 0 fits the most runs, so it is taken last.
-        unused.sort_by_key(|gap| gap.offset == 0);
+        // A gap at offset 0 fits the most runs, so it is taken last. But an early run may then take a later one's gap.
+        let mut by_offset = self.gaps.clone();
+        by_offset.sort_by_key(|gap| gap.offset == 0);
+        self.assign_gaps(by_offset).or_else(|_| self.assign_gaps(self.gaps.clone()))
+    }
+
+    /// Gives each run of lost lines the first of these gaps that covers it.
+    fn assign_gaps(&self, mut unused: Vec<&Gap>) -> Result<(), String> {
         let mut current: Option<&Gap> = None;
         // Where a gap may begin that reaches up to the present line.
         let mut offsets = vec![0];

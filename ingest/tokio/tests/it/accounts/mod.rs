@@ -26,6 +26,8 @@ const RARE_SEEDS: [u64; 18] = [
     5035, 5046, 5545, 5737, 7376, 7495, 11057, 11095, 11187, 22026, 22125, 24197, 26247, 27030, 28015, 28156, 28207,
     33113,
 ];
+/// Likewise, with the styles and steps that the histories above are older than.
+const RARE_VARIED_SEEDS: [u64; 6] = [72282, 72595, 72691, 75255, 75267, 75466];
 
 /// Creates a directory, in memory if possible: there, inodes do not depend on what other programs do.
 fn directory() -> TempDir {
@@ -138,7 +140,7 @@ fn every_line_is_stored_once_or_lies_in_a_reported_gap() {
     let number = |name, usual| std::env::var(name).map_or(usual, |text| text.parse::<u64>().unwrap());
     let first = number("VIGIL_SEED", 0);
     let mut failures = 0;
-    for seed in (first..first + number("VIGIL_ROUNDS", 40)).chain(RARE_SEEDS) {
+    for seed in (first..first + number("VIGIL_ROUNDS", 40)).chain(RARE_SEEDS).chain(RARE_VARIED_SEEDS) {
         let (setup, steps) = history(seed);
         let Err(fault) = judge::verdict(&play(&setup, &steps)) else { continue };
         println!("VIGIL_SEED={seed}: {fault:.200}");
