@@ -35,7 +35,9 @@ impl Survey {
 
     /// Whether recovery reported that it truncated the log at this block.
     pub(crate) fn was_cut(&self, log: &LogId, seq: u64) -> bool {
-        self.recovered.cut.iter().any(|(cut, at, _)| cut == log && *at == seq)
+        // Recovery cannot name a log whose row and headers are all damaged.
+        let may_be_log = |cut: &LogId| cut == log || *cut == LogId::default();
+        self.recovered.cut.iter().any(|(cut, at, _)| may_be_log(cut) && *at == seq)
     }
 }
 

@@ -147,13 +147,13 @@ impl Draft {
         if offered.from <= *from && is_latest {
             return evidence.clone_from(&offered.evidence);
         }
-        if offered.from < *from {
-            evidence.retain(|event| !offered.evidence.contains(event));
-            evidence.splice(0..0, offered.evidence.iter().copied());
-        }
-        for event in &offered.evidence {
-            if evidence.len() < EPISODE_EVIDENCE_MAX && !evidence.contains(event) {
-                evidence.push(*event);
+        // Ids do not tell the times of their events, so only the order of both lists says where an event belongs.
+        let after_shared = evidence.iter().rposition(|listed| offered.evidence.contains(listed)).map_or(0, |at| at + 1);
+        let mut place = if offered.from < *from { after_shared } else { evidence.len() };
+        for event in offered.evidence.iter().rev() {
+            match evidence.iter().position(|listed| listed == event) {
+                Some(listed_at) => place = listed_at,
+                None => evidence.insert(place, *event),
             }
         }
         evidence.truncate(EPISODE_EVIDENCE_MAX);
