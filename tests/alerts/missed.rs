@@ -72,6 +72,23 @@ fn a_dead_site_switches_off_only_what_its_absence_would_cause() {
 }
 
 #[test]
+fn a_node_that_was_down_gives_its_senders_time_before_it_reports_absent_series() {
+    let clock = TestClock::start();
+    let mut cluster = Cluster::with_clock(&clock, &[("a", "")]);
+    let site = &mut cluster.sites[0];
+    site.stop();
+    clock.advance(Duration::from_secs(10 * 60));
+    site.start();
+    let rules = json!([{"alert": "Absent", "expr": "absent(load)"}, {"alert": "Always", "expr": "vector(1)"}]);
+    enable_metric_rules(site, rules);
+
+    site.hurry("other rules fire", |site| open(site, "metrics.g/Always").is_some());
+    assert_eq!(open(site, "metrics.g/Absent"), None);
+    clock.advance(Duration::from_secs(2 * 60));
+    site.hurry("the series stays absent", |site| open(site, "metrics.g/Absent").is_some());
+}
+
+#[test]
 fn a_dead_site_neither_ends_a_threshold_nor_switches_off_one_on_other_data() {
     let clock = TestClock::start();
     let mut cluster = Cluster::with_clock(&clock, &[("a", ""), ("b", "")]);

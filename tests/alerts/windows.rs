@@ -7,7 +7,7 @@ use serde_json::json;
 use vigil_tests::remote_write::now_millis;
 use vigil_tests::{Cluster, Receiver, Site, TestClock, eventually, settle, unsettled};
 
-use crate::{RULE, incident, notifications_for, tries};
+use crate::{RULE, get, incident, notifications_for, tries};
 
 const MINUTE_MS: i64 = 60_000;
 
@@ -121,6 +121,46 @@ fn the_downtime_of_a_node_is_not_taken_for_silence_if_its_senders_do_not_buffer(
     }
     raise_an_incident(site, "web-3");
     assert_eq!(incident(site, "web-1"), None);
+}
+
+#[test]
+fn an_incident_goes_on_if_new_events_overtake_the_backlog_of_a_downtime() {
+    let rule = "title: T\nid: boom\nquery: boom\ngroup-by: host\nwindow: 1m\ngrace: 5m\nwhen: count >= 1\nkeep_firing_for: 0s\n";
+    let clock = TestClock::start();
+    let mut cluster = Cluster::with_clock(&clock, &[("a", "")]);
+    let site = &mut cluster.sites[0];
+    site.post("/v1/rules", &json!({"rules": [{"text": rule}, {"text": RULE}], "activate": true}).to_string());
+    raise_an_incident(site, "web-2");
+    send(site, "boom", clock.now().as_millis() as i64);
+    site.hurry("it is open", |site| incident(site, "web-1").is_some());
+    site.stop();
+    clock.advance(Duration::from_secs(10 * 60));
+    site.start();
+
+    send(site, "boom", clock.now().as_millis() as i64);
+    let listed = |site: &Site| get(site, "/v1/incidents?rule=boom")["incidents"].take();
+    let events =
+        |site: &Site| -> u64 { listed(site).as_array().unwrap().iter().filter_map(|it| it["events"].as_u64()).sum() };
+    site.hurry("both events are counted", |site| events(site) == 2);
+    assert_eq!(listed(site).as_array().unwrap().len(), 1, "{}", listed(site));
+}
+
+#[test]
+fn an_alert_that_was_over_while_its_node_was_down_has_recovered() {
+    let rule = "title: T\nid: boom\nquery: boom\ngroup-by: host\nwindow: 1m\nwhen: count >= 1\nkeep_firing_for: 0s\n";
+    let clock = TestClock::start();
+    let mut cluster = Cluster::with_clock(&clock, &[("a", "alerts: {resolve_after: 10m}")]);
+    let site = &mut cluster.sites[0];
+    site.post("/v1/rules", &json!({"rules": [{"text": rule}, {"text": RULE}], "activate": true}).to_string());
+    raise_an_incident(site, "web-2");
+    send(site, "boom", clock.now().as_millis() as i64);
+    site.wait("it is open", |site| incident(site, "web-1").is_some());
+    site.stop();
+    clock.advance(Duration::from_secs(30 * 60));
+    site.start();
+
+    site.hurry("it ends", |site| incident(site, "web-1").is_some_and(|incident| incident["state"] == "resolved"));
+    assert_eq!(incident(site, "web-1").unwrap()["reason"], "recovered");
 }
 
 #[test]

@@ -142,21 +142,28 @@ impl Series {
         withdrawn
     }
 
-    /// Notes which episodes recover or have ended, so that they are reported again.
+    /// Notes which episodes recover or have ended, so that they are reported again. `before_backlogs` takes the place
+    /// of `last_seen` while senders may still resend what a member has missed.
     pub(super) fn note_endings(
         &mut self,
         plan: &Plan,
         kept: i64,
         complete: i64,
         last_seen: &BTreeMap<NodeId, Timestamp>,
+        before_backlogs: Option<&BTreeMap<NodeId, Timestamp>>,
     ) {
         let Some(latest) = self.reported.values().next_back() else { return };
+        let last_seen = before_backlogs.unwrap_or(last_seen);
         let known_until = self.known_until(plan, latest, last_seen).min(complete);
         for Run { first, last, mut occurrence } in self.runs(plan, kept, known_until) {
             if plan.window.timing.is_none() {
                 // A shortfall ends with the first event that refutes it.
                 occurrence.ended = self.recovery_after(plan, last);
                 occurrence.clear_since = None;
+            } else if let Some(heard) = before_backlogs.and_then(|seen| self.heard_until(plan, last, seen)) {
+                // New events may overtake a backlog, and the gap before them then looks like a recovery.
+                occurrence.ended.take_if(|ended| *ended > heard);
+                occurrence.clear_since.take_if(|since| occurrence.ended.is_none() && *since > heard);
             }
             let is_unknown = occurrence.is_open() && known_until.max(last) < complete && !plan.detects_absence;
             let lifecycle = Lifecycle { holding_since: None, occurrence: Some(occurrence), is_unknown };
@@ -171,10 +178,17 @@ impl Series {
             // A group that is no longer expected has not recovered.
             return self.recovery_after(plan, episode.last).map_or(episode.last, |_| i64::MAX);
         }
-        // The absence of a member cannot be why an episode ends that has held without its events.
-        let authors = self.first_events(episode.last, episode.last).into_keys();
-        let heard = authors.filter_map(|node| last_seen.get(&node)).min();
+        let heard = self.heard_until(plan, episode.last, last_seen);
         heard.map_or(i64::MAX, |heard| heard.0.saturating_sub(WRITE_WITHIN).div_euclid(plan.window.span) - 1)
+    }
+
+    /// Returns the time up to which all has arrived from the members whose absence could end an episode that has held in
+    /// the window `last`. Those are the members that had events in it, and none for a shortfall.
+    fn heard_until(&self, plan: &Plan, last: i64, last_seen: &BTreeMap<NodeId, Timestamp>) -> Option<Timestamp> {
+        if plan.window.test.is_shortfall() {
+            return None;
+        }
+        self.first_events(last, last).into_keys().filter_map(|node| last_seen.get(&node).copied()).min()
     }
 
     pub(super) fn is_unknown(&self) -> bool {

@@ -371,7 +371,6 @@ impl RuleState {
     fn judge(&mut self, now: Timestamp, last_seen: &BTreeMap<NodeId, Timestamp>, lags: &Lags) -> Vec<Episode> {
         let Plan { window: Window { timing, grace, .. }, outage, .. } = self.plan;
         let before_backlogs = timing.and_then(|_| lags.before_backlogs(last_seen, outage, now, grace));
-        let heard_in_full = before_backlogs.as_ref().unwrap_or(last_seen);
         let complete = self.plan.complete(now);
         let is_over = complete > self.complete;
         self.complete = complete.max(self.complete);
@@ -400,7 +399,8 @@ impl RuleState {
                 None => visits && self.plan.window.test.is_shortfall(),
             };
             if may_end {
-                series.note_endings(&self.plan, self.floor.max(judged_from), self.complete, heard_in_full);
+                let kept = self.floor.max(judged_from);
+                series.note_endings(&self.plan, kept, self.complete, last_seen, before_backlogs.as_ref());
             }
             if visits || may_end || !self.plan.only_grows {
                 changed.extend(series.take_changed(&self.plan, reported_from, last_seen));

@@ -222,6 +222,14 @@ impl Review<'_> {
         }
         // Each day of a historical condition is an incident of its own, which ends with its events.
         let may_still_hold = !draft.case.late && draft.case.lifecycle.is_some_and(|it| it.open().is_some());
+        // A node that has just started gives the rule its time, or a recovery would pass for a lack of watching.
+        let rule = self.facts.rule_of(&draft.case).filter(|_| may_still_hold && draft.recorded.is_some());
+        let confirmed_by = self.facts.started.zip(rule).map(|(started, rule)| started.plus(rule.confirms_within));
+        let is_unknown = draft.case.lifecycle.is_some_and(|it| it.is_unknown) && !draft.is_over();
+        if let Some(by) = confirmed_by.filter(|by| is_unknown && now < *by) {
+            self.wake(by);
+            return Verdict::Wait;
+        }
         let by_itself = if may_still_hold { EndReason::NoLongerWatched } else { EndReason::Recovered };
         let reason = draft.decided.resolution(&draft.case).map_or(by_itself, |resolved| resolved.reason);
         if draft.recorded.is_some() { self.end_if_informed(at, reason) } else { Verdict::Ends(End { at, reason }) }

@@ -74,6 +74,17 @@ fn a_restart_does_not_hide_an_absence_from_before_it() {
 }
 
 #[test]
+fn an_event_that_overtakes_the_backlog_ends_no_episode() {
+    let mut node = Node::new("count >= 1\nkeep_firing_for: 0s");
+    assert_eq!(node.endings(20), [None]);
+    node.windows.note_outage(Outage { from: at(50), until: at(250) });
+    node.beat(251);
+    let endings = node.endings(252);
+    assert!(!endings.is_empty() && endings.iter().all(Option::is_none), "{endings:?}");
+    assert_eq!(node.endings(340).first(), Some(&Some(at(120))), "no backlog has come");
+}
+
+#[test]
 fn an_absence_ends_as_soon_as_the_host_returns() {
     for condition in ["count < 1", "count = 0"] {
         let mut node = Node::new(condition);

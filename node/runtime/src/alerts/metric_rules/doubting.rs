@@ -122,14 +122,33 @@ impl Round<'_> {
         let lasted_ms = lack.lasted(at).unwrap_or_default().as_millis() as i64;
         let part = Absence { lasted_ms, of_selector: &|it| doubts.of_selector(it) }.trusted_part(&rule.expr);
         let Some(part) = part else { return Ok(None) };
-        let labels_of = |results: &[Series<Value>]| results.iter().map(|series| series.labels.clone()).collect();
-        let trusted = if results.is_empty() || part.to_string() == rule.expr.to_string() {
-            labels_of(results)
-        } else {
-            labels_of(&self.group.results(self.query(part, Times::At(self.time)).await?.result, self.time)?)
-        };
+        let trusted = self.results_of_part(rule, part, results).await?.into_iter().map(|it| it.labels).collect();
         let is_fading = distortion(rule, doubts, lack, at).is_some_and(Distortion::is_fading);
         Ok(lack.gap(is_fading).map(|gap| AtHand { trusted, gap }))
+    }
+
+    /// Returns those `results` of a rule that cannot be due to the samples that this node has missed while it was down.
+    pub(super) async fn not_due_to_downtime(
+        &self,
+        rule: &Rule,
+        results: &[Series<Value>],
+    ) -> Result<Vec<Series<Value>>, RuleError> {
+        let part = Absence { lasted_ms: 0, of_selector: &|_| Some(Distortion::INCOMPLETE) }.trusted_part(&rule.expr);
+        let Some(part) = part else { return Ok(Vec::new()) };
+        self.results_of_part(rule, part, results).await
+    }
+
+    /// Evaluates some alternatives of a rule's expression, given the `results` of all.
+    async fn results_of_part(
+        &self,
+        rule: &Rule,
+        part: Query,
+        results: &[Series<Value>],
+    ) -> Result<Vec<Series<Value>>, RuleError> {
+        if results.is_empty() || part.to_string() == rule.expr.to_string() {
+            return Ok(results.to_vec());
+        }
+        Ok(self.group.results(self.query(part, Times::At(self.time)).await?.result, self.time)?)
     }
 
     /// Keeps a recording rule's results in doubt in memory, as far back as other rules read them.

@@ -37,6 +37,9 @@ use crate::index::promql::Promql;
 use crate::index::search::queries::Queries;
 use crate::index::series::SeriesStore;
 
+/// A shorter stop, such as a plain restart, is within the usual time between two samples.
+const DOWNTIME_MS_MIN: i64 = 10_000;
+
 /// What the tasks of all groups share.
 pub(crate) struct MetricRules {
     rules: Arc<Rules>,
@@ -45,6 +48,8 @@ pub(crate) struct MetricRules {
     queries: Arc<Queries>,
     reporter: Reporter,
     started: Timestamp,
+    /// Whether the node was down for so long before that series may seem to have stopped.
+    follows_downtime: bool,
     /// All groups are due at once, and must leave query slots to people.
     turns: Semaphore,
     /// Of the last evaluation, by the identity of the rule.
@@ -66,7 +71,11 @@ impl MetricRules {
         queries: Arc<Queries>,
         state: Arc<AlertState>,
     ) -> Arc<MetricRules> {
+        let own = foundation.identity.log;
+        let earlier = foundation.store.log_heads().into_iter().filter(|it| it.log.node == own.node && it.log != own);
+        let stopped = earlier.map(|head| head.sealed.time()).max();
         Arc::new(MetricRules {
+            follows_downtime: stopped.is_some_and(|at| at.plus_millis(DOWNTIME_MS_MIN) < clock::now()),
             rules,
             // With a queue of their own, rules do not wait behind the queries of a dashboard.
             promql: Promql::new(series.clone(), queries.clone()),

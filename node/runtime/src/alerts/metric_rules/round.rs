@@ -216,10 +216,19 @@ impl<'a> Round<'a> {
     ) -> Result<(), RuleError> {
         let reporter = &self.shared.reporter;
         let source = AlertSource::Rule(rule.identity);
+        let is_starting = clock::now() < self.shared.started.plus_millis(STARTING_MS);
+        // A longer `for` outlasts that time by itself, and must not begin anew.
+        let fires_early = alerting.timing.pending.as_millis() < STARTING_MS as u128;
+        let trusted;
+        let results = if is_starting && self.shared.follows_downtime && fires_early {
+            trusted = self.not_due_to_downtime(rule, results).await?;
+            &trusted[..]
+        } else {
+            results
+        };
         let at_hand = self.at_hand(rule, results, doubts, &state.lack).await?;
         let missing_members =
             self.missing.as_ref().filter(|_| !rule.is_per_target()).and_then(|missing| missing.absences.caveat());
-        let is_starting = clock::now() < self.shared.started.plus_millis(STARTING_MS);
         let observations = if results.is_empty() { None } else { self.observations(rule).await };
         let former = self.shared.former.lock().clone();
         let identity = rule.identity;
