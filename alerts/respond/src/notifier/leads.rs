@@ -31,6 +31,9 @@ impl Survey {
         let incident = &self.incidents[place];
         // Whoever has heard that it fires is owed its end, wherever the routes lead by then.
         let mut open_threads = incidents.open_threads(&incident.names, now);
+        if !incident.state.is_over() {
+            self.removed_receivers.extend(notifier.removed_among(&open_threads));
+        }
         open_threads.retain(|(_, sent)| settings.wants_resolved(&sent.via) && !follow_ups.is_undeliverable(sent));
         for (_, sent) in &open_threads {
             leads.entry(&sent.receiver).or_insert(Lead::FORMER);
@@ -147,6 +150,23 @@ impl Survey {
 }
 
 impl Notifier {
+    /// Returns the names of the channels in which this node has left these threads open, and that it no longer has.
+    pub(super) fn removed_among(&self, open_threads: &[(LastNotified, &NoticeRecord)]) -> BTreeSet<String> {
+        let is_own = |sent: &NoticeRecord| {
+            self.incidents
+                .sent_in(&sent.thread)
+                .any(|(recorded, it)| recorded.author() == self.me && it.via == sent.via)
+        };
+        let is_removed = |sent: &&NoticeRecord| !self.settings.receivers.contains_key(&sent.via) && is_own(sent);
+        let removed = open_threads.iter().map(|(_, sent)| *sent).filter(is_removed);
+        removed.map(|sent| self.settings.channel_name(&sent.via)).collect()
+    }
+
+    /// Returns the channels that have heard of an ongoing incident, and were then removed or renamed.
+    pub fn removed_receivers(&self) -> &BTreeSet<String> {
+        &self.removed_receivers
+    }
+
     /// Returns what a receiver is owed about an incident. `open_thread` is one in which it has heard that it fires.
     fn entry(
         &self,

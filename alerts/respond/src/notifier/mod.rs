@@ -123,6 +123,7 @@ pub struct Notifier {
     unconfirmed: receipts::Unconfirmed,
     /// [`Survey::steady`] as of the last evaluation.
     steady: BTreeSet<IncidentId>,
+    removed_receivers: BTreeSet<String>,
     /// The incidents that an evaluation surveys, so that its cost does not grow with history. See [`Survey::unsettled`].
     unsettled: BTreeSet<IncidentId>,
     uplink: lost_uplink::Uplink,
@@ -163,6 +164,7 @@ impl Notifier {
             obstacles: Obstacles::default(),
             unconfirmed: BTreeMap::new(),
             steady: BTreeSet::new(),
+            removed_receivers: BTreeSet::new(),
             unsettled: BTreeSet::new(),
             uplink: lost_uplink::Uplink::default(),
             unexplained: explanations::Unexplained::default(),
@@ -466,6 +468,7 @@ impl Notifier {
     /// Remembers which incidents the next evaluation must look at, and which evidence need not trigger one.
     fn prepare_next_survey(&mut self, survey: &Survey, now: Timestamp) {
         self.steady = survey.steady();
+        self.removed_receivers.clone_from(&survey.removed_receivers);
         self.unsettled = survey.unsettled(&self.incidents, &self.settings, now);
         self.in_flight.clear();
         // A notification in flight is watched until its record is in the log, even if its incidents have ended.

@@ -19,6 +19,8 @@ pub(super) struct Survey {
     pub(super) escalations: Vec<Escalation>,
     /// When the next page of a step that was already taken becomes due.
     pub(super) next_page: Option<Timestamp>,
+    /// See [`Notifier::removed_receivers`].
+    pub(super) removed_receivers: BTreeSet<String>,
 }
 
 /// An incident that a route leads to a policy.
@@ -78,8 +80,8 @@ impl Survey {
     pub(super) fn new(surveyed: Vec<Incident>, notifier: &Notifier, now: Timestamp) -> Survey {
         let Notifier { settings, registrar, .. } = notifier;
         let inhibited = inhibited(&settings.inhibitions, &surveyed);
-        let mut survey =
-            Survey { topics: BTreeMap::new(), incidents: surveyed, escalations: Vec::new(), next_page: None };
+        let (topics, escalations, removed_receivers) = Default::default();
+        let mut survey = Survey { topics, incidents: surveyed, escalations, next_page: None, removed_receivers };
         for (place, inhibited) in inhibited.into_iter().enumerate() {
             let undecided = registrar.is_undecided(survey.incidents[place].id).then_some(Suppression::Undecided);
             let suppression = undecided.or(inhibited.map(Suppression::Inhibited));

@@ -206,3 +206,22 @@ fn a_notification_names_users_instead_of_their_ids() {
     let last = world.deliveries.last().expect("the end is announced");
     assert_eq!(last.notice.acknowledged_by, ["Dora", "an unknown user"]);
 }
+
+#[test]
+fn a_receiver_that_is_renamed_during_an_incident_is_named() {
+    let named = |name| {
+        settings(&format!("receivers: {{{name}: {{webhook: 'https://a.example'}}}}\nroute: {{receiver: {name}}}"))
+    };
+    let mut world = World::new(1, Plan::new(1, named("pager")));
+    let disk = case("disk", "db1", START, START);
+    let id = disk.episode.id;
+    world.see(0, disk);
+    world.run_to(60);
+    assert!(world.notifier(0).removed_receivers().is_empty());
+
+    world.configure(0, named("oncall"));
+    world.run_to(120);
+    assert_eq!(Vec::from_iter(world.notifier(0).removed_receivers()), ["pager"]);
+    let why = world.notifier(0).why(&id, world.now).join("\n");
+    assert!(why.contains("pager has been removed or renamed"), "{why}");
+}

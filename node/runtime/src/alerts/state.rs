@@ -1,5 +1,6 @@
 //! What alerting shares with the rest of the node: its settings, and what it reports.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, OnceLock};
 
@@ -41,6 +42,8 @@ pub(crate) struct AlertState {
     pub(super) overflow: OverflowTracker,
     /// Members with an open incident about them.
     pub(super) member_problems: Mutex<Vec<(NodeId, MemberProblem)>>,
+    /// The receivers that were removed or renamed after they had heard of an ongoing incident.
+    pub(super) removed_receivers: Mutex<BTreeSet<String>>,
 }
 
 impl AlertState {
@@ -60,6 +63,7 @@ impl AlertState {
             rule_health: RuleHealth::default(),
             overflow: OverflowTracker::default(),
             member_problems: Mutex::default(),
+            removed_receivers: Mutex::default(),
         }
     }
 }

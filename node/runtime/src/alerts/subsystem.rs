@@ -202,6 +202,12 @@ impl Subsystem for Alerts {
         status.warnings.extend(self.newer_duration_warning());
         status.warnings.extend(self.context.state.alerting.warnings());
         status.warnings.extend(self.escalation_warning());
+        status.warnings.extend(self.context.state.removed_receivers.lock().iter().map(|name| {
+            format!(
+                "the receiver {name} was removed or renamed during an incident, and cannot be told of its end; keep \
+                 it under that name until then, or close its alert by hand"
+            )
+        }));
         status.advice.extend(self.quoting_advice());
         status.warnings.extend(self.context.state.assets.warnings(&self.context.state.alerting.routing().settings));
         status.add_problems(self.context.state.courier.problems(&self.context.state.alerting.routing().settings));

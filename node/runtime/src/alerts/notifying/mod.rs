@@ -219,6 +219,7 @@ impl Responder {
             self.feed_notifier(Input::Wake);
         }
         self.withheld.log_changes(&self.notifier);
+        self.context.state.removed_receivers.lock().clone_from(self.notifier.removed_receivers());
         self.broadcast_changes(now);
         self.outbox.advance();
     }
