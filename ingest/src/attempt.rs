@@ -20,13 +20,16 @@ use crate::stages::key::locked;
 /// The outcomes of the first events of a request, or `None` if they are unknown. Concurrent attempts share them.
 type Decisions = Arc<Mutex<Option<Vec<StageOutcome>>>>;
 
-/// The requests of a pipeline that may be retried, by their key and their hash.
+/// The hashes of a request's key and of its content.
+type Request = [Hash; 2];
+
+/// The requests of a pipeline that may be retried, the oldest first.
 #[derive(Default)]
 pub(crate) struct Unfinished {
-    /// The oldest first.
-    decided: Mutex<VecDeque<([Hash; 2], Decisions)>>,
+    decided: VecDeque<(Request, Decisions)>,
     /// Those whose decisions had to make room. Their events have been counted, whether or not they were stored.
-    evicted: Mutex<BTreeSet<[Hash; 2]>>,
+    evicted: BTreeSet<Request>,
+    eviction_order: VecDeque<Request>,
 }
 
 /// One attempt at storing a request with an idempotency key.
@@ -48,29 +51,34 @@ pub(crate) enum Pass {
 }
 
 impl Unfinished {
-    pub(crate) fn attempt(&self, request: [Hash; 2]) -> Attempt {
-        let mut requests = locked(&self.decided);
-        let mut evicted = locked(&self.evicted);
-        if evicted.contains(&request) {
+    pub(crate) fn attempt(&mut self, request: Request) -> Attempt {
+        if self.evicted.contains(&request) {
             return Attempt { decisions: Decisions::default(), next_event: AtomicUsize::new(0) };
         }
-        let earlier = requests.iter().position(|(known, _)| *known == request).and_then(|at| requests.remove(at));
+        let place = self.decided.iter().position(|(known, _)| *known == request);
+        let earlier = place.and_then(|place| self.decided.remove(place));
         let decisions = earlier.map(|(_, decisions)| decisions).filter(|decisions| locked(decisions).is_some());
         let decisions = decisions.unwrap_or_else(|| Arc::new(Mutex::new(Some(Vec::new()))));
-
-        requests.retain(|(_, other)| Arc::strong_count(other) > 1 || count(other) > 0);
-        let mut events: usize = requests.iter().map(|(_, other)| count(other)).sum();
-        while (requests.len() >= UNFINISHED_REQUESTS_MAX || events > UNFINISHED_EVENTS_MAX)
-            && let Some((name, oldest)) = requests.pop_front()
-        {
-            if evicted.len() == EVICTED_REQUESTS_MAX {
-                evicted.pop_first();
-            }
-            evicted.insert(name);
-            events = events.saturating_sub(count(&oldest));
-        }
-        requests.push_back((request, Arc::clone(&decisions)));
+        self.make_room();
+        self.decided.push_back((request, Arc::clone(&decisions)));
         Attempt { decisions, next_event: AtomicUsize::new(0) }
+    }
+
+    fn make_room(&mut self) {
+        self.decided.retain(|(_, decisions)| Arc::strong_count(decisions) > 1 || count(decisions) > 0);
+        let mut events: usize = self.decided.iter().map(|(_, decisions)| count(decisions)).sum();
+        while (self.decided.len() >= UNFINISHED_REQUESTS_MAX || events > UNFINISHED_EVENTS_MAX)
+            && let Some((oldest, decisions)) = self.decided.pop_front()
+        {
+            if self.evicted.len() == EVICTED_REQUESTS_MAX
+                && let Some(forgotten) = self.eviction_order.pop_front()
+            {
+                self.evicted.remove(&forgotten);
+            }
+            self.evicted.insert(oldest);
+            self.eviction_order.push_back(oldest);
+            events = events.saturating_sub(count(&decisions));
+        }
     }
 }
 

@@ -11,7 +11,7 @@
 
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use vigil_model::tree::{Content, Fault, Node};
 use vigil_model::{Hash, RecordBuilder, Timestamp, Value};
@@ -22,6 +22,7 @@ use crate::limits::STAGES_MAX;
 use crate::span_structure::SpanStructure;
 use crate::stage::{Event, Stage, StageContext, StageOutcome, Summary, SummaryValue};
 use crate::stages;
+use crate::stages::key::locked;
 use crate::stages::normalise::Normalise;
 use crate::stages::scrub::{Harmless, Scrubber};
 use crate::{DecoderConfig, ThreatList};
@@ -33,7 +34,7 @@ pub struct Pipeline {
     /// The plugins that events pass after all steps.
     plugins: Vec<String>,
     /// What the steps have decided for requests that may be retried. It lasts as long as their own state.
-    unfinished: Unfinished,
+    unfinished: Mutex<Unfinished>,
 }
 
 struct Step {
@@ -51,13 +52,13 @@ impl Pipeline {
         Arc::clone(USUAL.get_or_init(|| {
             let mut making = StageContext::bare();
             let steps = ["normalise", "scrub"].map(|name| Step::bare(name, &mut making));
-            Arc::new(Pipeline { steps: steps.into(), plugins: Vec::new(), unfinished: Unfinished::default() })
+            Arc::new(Pipeline { steps: steps.into(), plugins: Vec::new(), unfinished: Mutex::default() })
         }))
     }
 
     /// Returns an empty pipeline, for data that is already scrubbed and for parser tests.
     pub fn none() -> Arc<Pipeline> {
-        Arc::new(Pipeline { steps: Vec::new(), plugins: Vec::new(), unfinished: Unfinished::default() })
+        Arc::new(Pipeline { steps: Vec::new(), plugins: Vec::new(), unfinished: Mutex::default() })
     }
 
     /// Parses a list of stages, each a name with optional options. Errors go to `making.faults`.
@@ -97,7 +98,7 @@ impl Pipeline {
             }
             later.insert(0, Arc::clone(&step.stage));
         }
-        Pipeline { steps, plugins, unfinished: Unfinished::default() }
+        Pipeline { steps, plugins, unfinished: Mutex::default() }
     }
 
     fn as_listed(items: &[Node], earlier: &[Step], making: &mut StageContext<'_>) -> Pipeline {
@@ -117,7 +118,7 @@ impl Pipeline {
                 making.faults.push(Fault { at: item.at, message });
             }
         }
-        Pipeline { steps, plugins, unfinished: Unfinished::default() }
+        Pipeline { steps, plugins, unfinished: Mutex::default() }
     }
 
     /// Returns the names of the plugins that events pass after the stages.
@@ -128,7 +129,7 @@ impl Pipeline {
     /// Begins an attempt at the request with this idempotency key and hash. Returns `None` if no stage has a memory.
     pub fn attempt(&self, key: Hash, request: Hash) -> Option<Arc<Attempt>> {
         let remembers = self.steps.iter().any(|step| step.stage.remembers());
-        remembers.then(|| Arc::new(self.unfinished.attempt([key, request])))
+        remembers.then(|| Arc::new(locked(&self.unfinished).attempt([key, request])))
     }
 
     /// Runs an event through the stages. `gains` are the fields that its client will not get back. `harmless` holds
@@ -145,8 +146,11 @@ impl Pipeline {
             let steps = self.steps.iter().zip(&mut *harmless);
             let mut may_drop = pass != Pass::Kept;
             for (step, harmless) in steps.filter(|(step, _)| pass == Pass::First || !step.stage.counts_events()) {
-                // An earlier attempt may have got another answer from this stage, and have kept the event.
-                may_drop &= !(pass == Pass::Uncounted && step.stage.remembers());
+                let may_have_answered_otherwise = pass == Pass::Uncounted && step.stage.remembers();
+                if may_have_answered_otherwise {
+                    // The earlier attempt may then have kept the event.
+                    may_drop = false;
+                }
                 if let Some(scrubber) = step.stage.scrubber() {
                     scrubber.next_event(event.fields, harmless);
                 } else if step.apply_with_gains(event, config, gains) == StageOutcome::Drop && may_drop {
@@ -405,7 +409,7 @@ mod tests {
         let pipeline = Pipeline {
             steps: vec![Step::new("says", Arc::new(Summarizer)), Step::new("scrubs", Arc::new(Scrubs))],
             plugins: Vec::new(),
-            unfinished: Unfinished::default(),
+            unfinished: Mutex::default(),
         };
         let mut emitted = Vec::new();
         pipeline.summaries(Timestamp(0), true, &mut |summary| emitted.extend(summary.fields));

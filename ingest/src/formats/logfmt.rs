@@ -4,7 +4,8 @@
 //! - Values stay strings: queries compare numeric strings as numbers, and the string distinguishes `1.0` from `1`.
 //! - Quoted values use Go's escapes (`\"`, `\n`, `\u00e9`, `\xc3\xa9`). An unclosed quote is part of the value.
 //! - An unquoted message or error runs up to the next pair: `msg=disk is full`.
-//! - Any other word without `=` is true. A line without any `key=value` is not logfmt.
+//! - Any other word without `=` is true. Searches look only at values, so `flags` repeats these words.
+//! - A line without any `key=value` is not logfmt.
 //! - The first value of a repeated key wins; later ones become `key_2`, `key_3` ….
 //! - Lines that were joined to a line of pairs become `error.stack_trace`.
 //! - Pairs may also have [another delimiter](delimited) than a space.
@@ -15,6 +16,8 @@ use super::mixed::{STACK_TRACE, is_object};
 use super::names::Names;
 use super::{LineParser, delimited};
 use crate::draft::{Draft, Mismatch};
+
+const FLAGS: &str = "flags";
 
 /// Parser for logfmt lines.
 #[derive(Default)]
@@ -57,9 +60,13 @@ impl LineParser for Logfmt {
             return Err("no `key=value`".into());
         }
         let mut rest = line;
+        let mut flags = Vec::new();
         while let Some((piece, after)) = next_with_prose(rest) {
             let value = match piece.value {
-                Written::Flag => Value::Bool(true),
+                Written::Flag => {
+                    flags.push(piece.key);
+                    Value::Bool(true)
+                }
                 Written::Plain(text) => Value::Str(text),
                 Written::Quoted(text) => Value::Str(unescape(text, &mut self.scratch)),
             };
@@ -67,6 +74,10 @@ impl LineParser for Logfmt {
             let put = self.names.put(draft, piece.key, value);
             put.map_err(|refusal| Mismatch::Form(refusal.to_string()))?;
             rest = after;
+        }
+        if !flags.is_empty() {
+            let put = self.names.put(draft, FLAGS, Value::Str(&flags.join(" ")));
+            put.map_err(|refusal| Mismatch::Form(refusal.to_string()))?;
         }
         Ok(())
     }

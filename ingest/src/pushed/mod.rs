@@ -234,7 +234,7 @@ impl Pushed {
         match self.selection {
             Selection::All => true,
             Selection::Objects => is_object(line.trim()),
-            Selection::Headed => is_stamped(line) || names_level(line) && !has_level(),
+            Selection::Headed => is_stamped(line) || shows_severity(line) && !has_level(),
             // Prose may continue an event that is waiting.
             Selection::Structured if self.is_empty() && is_prose(line) => false,
             // Whoever knows the level has the event already. Its message may well begin with a time of day.
@@ -323,14 +323,16 @@ fn is_prose(line: &str) -> bool {
 pub(crate) fn is_stamped(line: &str) -> bool {
     match line.as_bytes() {
         [b'I' | b'W' | b'E' | b'F', b'0' | b'1', b'0'..=b'9', b'0'..=b'3', b'0'..=b'9', b' ', ..] => true,
-        [b'0'..=b'2', b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9', b':', ..] => names_level(line),
-        [b'0'..=b'9' | b'[', ..] => Layout::stamps(line),
+        [b'0'..=b'2', b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9', b':', ..] => shows_severity(line),
+        [b'0'..=b'9' | b'[', ..] | [b'A'..=b'S', b'a'..=b'u', b'b'..=b'y', b' ', b' ' | b'0'..=b'9', ..] => {
+            Layout::stamps(line)
+        }
         _ => false,
     }
 }
 
 /// Whether a line begins like a logger's pairs, or has a level other than `INFO` near its start.
-fn names_level(line: &str) -> bool {
+fn shows_severity(line: &str) -> bool {
     let start = &line.as_bytes()[..line.len().min(HEADER_BYTES_MAX)];
     let mut words = start.split(|byte| !byte.is_ascii_alphabetic());
     let is_level = |word: &[u8]| matches!(word, b"DEBUG" | b"WARN" | b"WARNING" | b"ERROR" | b"CRITICAL" | b"FATAL");

@@ -59,8 +59,8 @@ fn a_component_may_be_named_like_a_level() {
 fn an_unquoted_message_runs_to_the_next_pair() {
     for (line, fields) in [
         ("level=warn msg=disk is full once more", " level=Str(warn) msg=Str(disk is full once more)"),
-        ("err=no route n=1 retry", " err=Str(no route) n=Str(1) retry=Bool(true)"),
-        ("n=1 msg=\"full\" retry", " msg=Str(full) n=Str(1) retry=Bool(true)"),
+        ("err=no route n=1 retry", " err=Str(no route) flags=Str(retry) n=Str(1) retry=Bool(true)"),
+        ("n=1 msg=\"full\" retry", " flags=Str(retry) msg=Str(full) n=Str(1) retry=Bool(true)"),
     ] {
         let events = events(Format::Detect, line);
         assert!(events[0].ends_with(fields), "{events:?}");

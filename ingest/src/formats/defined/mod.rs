@@ -18,6 +18,7 @@ mod user_defined;
 use std::sync::{Arc, OnceLock};
 
 use regex::Regex;
+use vigil_model::common::CommonField;
 use vigil_model::limits::FIELD_NAME_BYTES_MAX;
 use vigil_model::{Timestamp, Value, roles};
 
@@ -335,11 +336,12 @@ impl Bodies {
 
 /// Lets the body's level replace the header's under any of its names. The first `header_fields` are not the body's.
 fn prefer_level_of_body(header_fields: usize, draft: &mut Draft<'_>) -> Result<(), Mismatch> {
-    let named = roles::LEVEL[1..].iter().find_map(|name| match draft.fields.builder.get(name)? {
-        Value::Str(word) => Severity::of_word(word),
-        _ => None,
-    });
-    let Some(level) = named else { return Ok(()) };
+    let fields = &draft.fields.builder;
+    let is_of_body = |name: &&str| fields.iter().skip(header_fields).any(|(other, _)| other == *name);
+    let candidates = CommonField::Level.candidates().iter().filter(|candidate| !candidate.is_line());
+    let rare_names = candidates.map(|candidate| candidate.name).filter(|name| *name != "level").filter(is_of_body);
+    let mut names = roles::LEVEL[1..].iter().copied().chain(rare_names);
+    let Some(level) = names.find_map(|name| Severity::of_word(fields.get(name)?.as_str()?)) else { return Ok(()) };
     let is_replaced = draft.fields.builder.iter().skip(header_fields).any(|(name, _)| name == "level");
     if !is_replaced && draft.has("level") {
         draft.text("level", level.name())?;

@@ -205,7 +205,8 @@ fn learn(lead: Lead, lines: &[String], now: Timestamp, enough: fn(&Counted) -> b
     let is_bare =
         |line: &str| line.contains(':') && clock.read(line).is_some_and(|(_, rest)| rest.trim_ascii().is_empty());
     counted.bare = heads.iter().filter(|line| is_bare(line)).count();
-    if heads.is_empty() || !enough(&counted) {
+    // An object of JSON starts an event in every layout, and so shows none.
+    if heads.iter().all(|line| is_event(line)) || !enough(&counted) {
         return None;
     }
     let level_after = if heads.iter().all(|line| is_levelled(line) || is_event(line)) {

@@ -67,10 +67,11 @@ impl LineParser for Log {
             }
         }
         let Some(mut head) = head else {
-            if is_event(text) || is_object(text) && json::is_valid(text) {
+            let first = text.lines().next().unwrap_or_default();
+            if is_event(first) || is_object(text) && json::is_valid(text) {
                 return Err("an object of JSON".into());
             }
-            if logfmt::is_event(text) {
+            if logfmt::is_event(first) {
                 return Err("a line of logfmt".into());
             }
             // A line before the first event, or a foreign line.

@@ -1,5 +1,7 @@
 //! Parses the optional host and program of an RFC 3164 header.
 
+use crate::pushed::is_stamped;
+
 /// The header fields between time and message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Origin<'a> {
@@ -47,7 +49,7 @@ pub(super) fn after_time(text: &str) -> (Origin<'_>, &str) {
     if let Some(message) = rest.strip_prefix(": ").filter(|message| message.starts_with('%')) {
         return (Origin { host: Some(first), ..Origin::default() }, message);
     }
-    let (origin, message) = if is_message(rest) { (Origin::default(), rest) } else { program(rest) };
+    let (origin, message) = if is_message(rest) { (Origin::default(), rest) } else { program_after_host(rest) };
     let host = if address { first } else { first.strip_suffix(':').unwrap_or(first) };
     (Origin { host: Some(host), ..origin }, message)
 }
@@ -62,6 +64,17 @@ pub(super) fn program(text: &str) -> (Origin<'_>, &str) {
             (Origin { host: None, program: Some(program), pid, remark }, rest.strip_prefix(' ').unwrap_or(rest))
         }
         None => (Origin::default(), text),
+    }
+}
+
+/// Like [`program`], but also accepts a tag without a colon if a log line follows it. That is how rsyslog forwards a file.
+fn program_after_host(text: &str) -> (Origin<'_>, &str) {
+    let is_tag = |word: &str| word.starts_with(|first: char| first.is_ascii_lowercase()) && word.bytes().all(is_name);
+    match text.split_once(' ') {
+        Some((tag, line)) if is_tag(tag) && (line.starts_with("{\"") || is_stamped(line)) => {
+            (Origin { program: Some(tag), ..Origin::default() }, line)
+        }
+        _ => program(text),
     }
 }
 
@@ -125,6 +138,9 @@ mod tests {
             ("web1 postfix/smtpd[9]:  two", "web1", "postfix/smtpd", "9", " two"),
             ("web1 su(pam_unix)[7]: x", "web1", "su(pam_unix)", "7", "x"),
             ("web1 last message repeated 3 times", "web1", "", "", "last message repeated 3 times"),
+            ("web1 shop 2026-01-31 12:00:00 ERROR x", "web1", "shop", "", "2026-01-31 12:00:00 ERROR x"),
+            (r#"web1 shop {"a":1}"#, "web1", "shop", "", r#"{"a":1}"#),
+            ("web1 Expires 2026-01-31 12:00:00", "web1", "", "", "Expires 2026-01-31 12:00:00"),
             ("web1 http://x y", "web1", "", "", "http://x y"),
             ("web1 C:\\x y", "web1", "", "", "C:\\x y"),
             ("sshd[12]: hi", "", "sshd", "12", "hi"),

@@ -263,6 +263,23 @@ fn a_crash_or_an_event_below_a_routine_line_is_an_error_of_its_own() {
 }
 
 #[test]
+fn an_event_with_fields_keeps_them_above_a_plain_line() {
+    let events =
+        [r#"{"level":"error","msg":"pay failed"}"#, r#"time=2026-08-15T12:00:00Z level=error msg="pay failed""#];
+    let routine = "2026-08-15 12:00:00 INFO tick\n";
+    for (before, event) in [0, 4].into_iter().flat_map(|count| events.map(|event| (count, event))) {
+        let text = format!("{}{event}\nretrying\ngave up", routine.repeat(before));
+        let sent = |line: &str| Sent { file: 0, offset: 0, line: line.to_owned(), time: None };
+        let request = [Vec::from_iter(text.lines().map(sent))];
+        for door in Door::all() {
+            let stored = door.send(&request, &detecting());
+            assert_eq!(stored[before].level.as_deref(), Some("error"), "{door:?}: {text}");
+            assert!(stored.iter().any(|event| event.has_word("retrying")), "{door:?}: {text}");
+        }
+    }
+}
+
+#[test]
 fn a_path_in_the_field_source_names_a_file() {
     let documents = [ERROR, "on a second line"].map(|line| json!({"message": line, "source": "/var/log/shop"}));
     assert_eq!(send(detecting(), &documents).0.lines().count(), 1);

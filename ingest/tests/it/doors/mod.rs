@@ -1,15 +1,16 @@
 //! Tests that a line means the same by any door: the same logs go through a file and through every agent's protocol.
 //!
-//! `VIGIL_SEED` and `VIGIL_ROUNDS` choose other histories. `VIGIL_SAMPLES` names a folder of real files to send as well.
+//! `VIGIL_SEED` and `VIGIL_ROUNDS` choose other histories.
 
 mod agents;
 mod examples;
 mod logs;
+mod real_files;
 mod searches;
 
 use std::collections::BTreeMap;
 
-use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Pipeline};
+use vigil_ingest::{Batch, Decoder, DecoderConfig, Pipeline};
 use vigil_model::common::CommonField;
 use vigil_model::{Class, Record, Timestamp};
 use vigil_query::stream::{STREAM_FIELDS, Stream};
@@ -210,41 +211,4 @@ fn clients_of_streams_get_back_what_they_sent() {
             assert_eq!(read, unread, "seed {seed}, {door:?}");
         }
     }
-}
-
-/// Tables and files whose events are no lines are left out, because a request lacks their beginning.
-#[test]
-fn real_files_mean_the_same_by_every_door() {
-    let committed = [include_str!("samples/shop.log")].map(|text| ("shop.log".to_owned(), text.to_owned()));
-    let folder = std::env::var_os("VIGIL_SAMPLES").into_iter().flat_map(|folder| std::fs::read_dir(folder).unwrap());
-    let paths = folder.map(|entry| entry.unwrap().path());
-    let texts = paths.filter_map(|path| Some((path.display().to_string(), std::fs::read_to_string(path).ok()?)));
-    let mut faults = Vec::new();
-    for (name, text) in committed.into_iter().chain(texts.filter(|(name, text)| is_log(name, text))) {
-        let followed = follow_file(&text);
-        let sent = |(offset, line): (usize, &str)| Sent { file: 0, offset, line: line.to_owned(), time: None };
-        let request = [Vec::from_iter(text.trim_start_matches(['\r', '\n']).lines().enumerate().map(sent))];
-        for door in Door::all() {
-            let stored = door.send(&request, &detecting());
-            let level_of_agent = door.assumed_level().map(str::to_owned);
-            let expected = followed
-                .iter()
-                .map(|event| Stored { level: event.level.clone().or(level_of_agent.clone()), ..event.clone() });
-            let count = (stored.len() != followed.len()).then(|| format!("{} for {}", stored.len(), followed.len()));
-            let fault = count.or_else(|| stored.iter().zip(expected).find_map(|(it, file)| it.differs_from(&file)));
-            faults.extend(fault.map(|fault| format!("{name}, {door:?}: {fault}")));
-        }
-    }
-    assert!(faults.is_empty(), "{}", faults.join("\n"));
-}
-
-fn is_log(name: &str, text: &str) -> bool {
-    let mut decoder = Decoder::new(detecting());
-    let mut batch = Batch::new(Class::Logs);
-    decoder.feed(text.as_bytes(), NOW, &mut batch);
-    decoder.settle(NOW, &mut batch);
-    let has_lines = decoder.format().is_of_lines() || decoder.format() == Format::Ndjson;
-    has_lines
-        && decoder.format() != Format::W3c
-        && ![".md", ".py", ".csv", "expected.ndjson"].iter().any(|ending| name.ends_with(ending))
 }

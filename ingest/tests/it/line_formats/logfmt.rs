@@ -24,6 +24,7 @@ fn pairs_and_flags() {
         2026-11-21T09:00:01Z
           empty: Str("")
           flag: Bool(true)
+          flags: Str("flag")
           http.status: Str("200")
           level: Str("warning")
           msg: Str("two\nlines é é é \\q")
@@ -43,6 +44,7 @@ fn pairs_and_flags() {
           a: Str("1")
           a_2: Str("2")
           a_3: Str("3")
+          flags: Str("=odd some words")
           open: Str("\"never closed b=2")
           some words: Bool(true)
           x: Str("=y")
