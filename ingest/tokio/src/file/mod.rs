@@ -373,7 +373,7 @@ impl Watcher {
     fn save(&mut self) {
         self.next_save = self.now() + SAVE;
         self.positions.sync_date_order(&self.job.source().decoder_config.dates);
-        if let Err(error) = self.positions.save() {
+        if let Err(error) = self.positions.save_as_of(self.job.now().0) {
             self.job.note(&format!("cannot save file positions: {error}"));
         }
     }

@@ -191,7 +191,7 @@ impl Unknown<'_> {
             if !mark.map_or(Ok(true), |mark| mark.fits_ends_of(&original))? {
                 return Ok(Relation::Unclear);
             }
-            if !is_copy || self.is_written_again(head, &original)? {
+            if !is_copy || self.is_written_again(head, id, &original)? {
                 continue;
             }
             let is_certain = self.content.packed || mark.is_some_and(Mark::is_distinctive);
@@ -206,12 +206,18 @@ impl Unknown<'_> {
         Ok(Relation::Unrelated)
     }
 
-    /// Returns whether the log was written to after this short copy of it was made, and yet is no longer. It was then
-    /// truncated and has got the same lines again, so reading the copy stores each of them as often as it was written.
-    fn is_written_again(&self, head: &[u8], log: &File) -> io::Result<bool> {
-        let metadata = log.metadata()?;
+    /// Returns whether this rotated file only happens to have the few lines of the file `other`, because the program has
+    /// written them again. Reading both then stores each line as often as it was written.
+    fn is_written_again(&self, head: &[u8], id: FileId, other: &File) -> io::Result<bool> {
+        let metadata = other.metadata()?;
         let may_repeat = self.found.log.is_some() && head.len() < HEAD_BYTES && !is_dated(head);
-        Ok(may_repeat && metadata.len() == head.len() as u64 && written(&metadata) > self.found.written + COPY_LAG)
+        // A copy is never older than its original, unless its time was cut to whole seconds.
+        let lag = if self.found.written % SECOND == 0 { COPY_LAG } else { 0 };
+        let is_newer = written(&metadata) > self.found.written + lag;
+        // Rotation compresses the files that it has rotated, but does not copy them.
+        let is_rotated = |file: &FoundFile| self.watcher.positions.logs().has_rotated(&file.path);
+        let is_sibling = !self.content.packed && self.others.get(&id).is_some_and(is_rotated);
+        Ok(may_repeat && metadata.len() == head.len() as u64 && (is_newer || is_sibling))
     }
 }
 

@@ -41,6 +41,7 @@ pub(super) struct Positions {
     /// Whether the files have last shown the day before the month.
     day_first: Option<bool>,
     gaps: Gaps,
+    as_of: Option<i64>,
     dirty: bool,
 }
 
@@ -57,6 +58,8 @@ struct Saved {
     day_first: Option<bool>,
     #[serde(default)]
     gaps: Gaps,
+    /// They cover the lines that were read by this time, in nanoseconds since 1970. Backups read it.
+    as_of: Option<i64>,
 }
 
 /// The latest gaps, each list with the oldest first.
@@ -102,6 +105,7 @@ impl Positions {
             passed_on: saved.passed_on,
             day_first: saved.day_first,
             gaps: saved.gaps,
+            as_of: saved.as_of,
             dirty: false,
         })
     }
@@ -111,12 +115,18 @@ impl Positions {
         self.globs == globs.texts()
     }
 
-    /// Sets the globs and forgets logs that they do not match.
+    /// Sets the globs and forgets logs that they do not match. One that they match again goes on where it was.
     pub(super) fn read_by(&mut self, globs: &Globs) {
         if std::mem::take(&mut self.passed_on) || !self.knows(globs) {
             self.dirty = true;
             self.globs = globs.texts();
             self.logs.retain(|path| globs.match_file(path));
+            // Release 0.2 recorded no times, and all its rotated files would count as unread.
+            for (path, (written, _)) in self.progress().iter().filter(|(_, (written, _))| *written != 0) {
+                if globs.match_file(path) {
+                    self.resume_log(path, *written);
+                }
+            }
         }
     }
 
@@ -155,10 +165,7 @@ impl Positions {
         }
         for (path, (written, _)) in &taken {
             self.logs.take_over(&other.logs, path);
-            // The other source forgot the log when it gave up the path, and has read nothing since.
-            if !self.logs.has(path) && !self.logs.has_rotated(path) {
-                self.logs.found(path, *written);
-            }
+            self.resume_log(path, *written);
         }
         self.gaps.unstored.extend(other.unstored_gaps().iter().filter(|gap| taken.contains_key(&gap.path)).cloned());
         self.day_first = self.day_first.or(other.day_first);
@@ -168,6 +175,13 @@ impl Positions {
         }
         self.dirty = true;
         true
+    }
+
+    /// Records a log again that was forgotten when its path was given up. Nothing has been read of it since `written`.
+    fn resume_log(&mut self, path: &str, written: i64) {
+        if !self.logs.has(path) && !self.logs.has_rotated(path) {
+            self.logs.found(path, written);
+        }
     }
 
     /// Returns how far each path has been read: the time of its latest file, and the bytes that are stored of that.
@@ -395,6 +409,12 @@ impl Positions {
         std::mem::take(&mut self.held_back).into_iter().map(|(id, (_, next))| (next, id)).collect()
     }
 
+    /// Like [`Positions::save`], when all lines that were read by `now` are accounted for.
+    pub(super) fn save_as_of(&mut self, now: i64) -> io::Result<()> {
+        self.as_of = Some(now);
+        self.save()
+    }
+
     /// Saves the positions if they changed, replacing the old file atomically.
     pub(super) fn save(&mut self) -> io::Result<()> {
         if !self.dirty {
@@ -410,6 +430,7 @@ impl Positions {
             logs: Some(self.logs.clone()),
             day_first: self.day_first,
             gaps: self.gaps.clone(),
+            as_of: self.as_of,
         };
         vigil_os::replace(&self.path, &serde_json::to_vec(&saved)?, vigil_os::ORDINARY, Durability::Durable)?;
         self.dirty = false;

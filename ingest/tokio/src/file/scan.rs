@@ -109,6 +109,7 @@ impl Watcher {
             }
             follow.found = found.contains_key(&follow.id);
         }
+        self.positions.read_by(&self.globs);
         let from_end = std::mem::take(&mut self.from_end);
         if from_end {
             self.assign(found);
@@ -119,7 +120,6 @@ impl Watcher {
                 }
             }
         }
-        self.positions.read_by(&self.globs);
         self.note_logs(found, from_end);
     }
 

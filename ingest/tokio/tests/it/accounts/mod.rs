@@ -11,6 +11,7 @@ mod judge;
 mod logrotate;
 mod reader;
 mod rotate;
+mod scenes;
 mod world;
 
 use std::path::Path;
