@@ -12,10 +12,16 @@
 //! unreachable, because an edge node needs the space to keep working alone. It does not count while the member's
 //! current log is known to be forked: two processes then answer under its name, and may hold different data.
 //!
+//! A body that has expired on the other members will never be confirmed, and would block all later ones. While space is
+//! short, retention therefore applies their ages to this node's own logs ([`Node::outlived`]).
+//!
 //! Unlike a retention mark, the floor is local and unsigned. It is reported as a gap, so peers do not request those
 //! bodies, and this node does not fetch them back.
 
+use std::collections::BTreeMap;
+
 use vigil_crdt::Recovered;
+use vigil_crdt::control::StoragePolicy;
 use vigil_gossip::Event;
 use vigil_model::{Class, ClassSet, LogId, NodeId};
 
@@ -35,6 +41,14 @@ const ASK_LOGS: usize = 8;
 /// Number of members that must have a body while a legal hold is in force for its class.
 const COPIES_UNDER_HOLD: usize = 2;
 
+/// Bodies of an own log that no other member wants any more once they have an age.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Outlived {
+    /// It applies to the bodies below this seq.
+    pub until: u64,
+    pub age_ms: u64,
+}
+
 /// The state of dropping.
 #[derive(Debug)]
 pub(crate) struct Dropping {
@@ -52,6 +66,8 @@ pub(crate) struct Dropping {
     confirm_cursor: usize,
     /// The step in progress.
     under_way: Option<(LogId, Class)>,
+    /// The seq below which a member has confirmed each body at some time since the start.
+    delivered: BTreeMap<(NodeId, LogId, Class), u64>,
 }
 
 impl Dropping {
@@ -68,6 +84,7 @@ impl Dropping {
             waits_for_handovers: false,
             confirm_cursor: 0,
             under_way: None,
+            delivered: BTreeMap::new(),
         }
     }
 
@@ -90,6 +107,59 @@ impl Node {
         self.dropping.wanted
     }
 
+    /// Returns the ages at which bodies of an own log may go although no member holds them; none unless space is short.
+    /// The shell must still spare those that a legal hold or a keep rule of this node covers.
+    pub fn outlived(&self, log: &LogId, class: Class) -> Vec<Outlived> {
+        let is_short_of_space = self.config.drop_replicated.is_some() && self.dropping.wanted > 0;
+        if !is_short_of_space || !self.dropping.own.contains(log) || ClassSet::ALWAYS.has(class) || !self.may_write() {
+            return Vec::new();
+        }
+        let members = Vec::from_iter(self.wanting(log, class).map(|it| (*it, self.outlived_at(it, log, class))));
+        let of_all: Option<Vec<Outlived>> = members.iter().map(|(_, outlived)| *outlived).collect();
+        let later = |a: Outlived, b: Outlived| Outlived { until: a.until.min(b.until), age_ms: a.age_ms.max(b.age_ms) };
+        let everywhere = of_all.and_then(|of_all| of_all.into_iter().reduce(later));
+
+        // Such a body would have been dropped when it was confirmed, had space been short then.
+        let (_, copies) = self.required_copies(log, class);
+        let once_delivered = members.iter().filter(|_| copies <= 1).filter_map(|(member, outlived)| {
+            let delivered = *self.dropping.delivered.get(&(*member, *log, class))?;
+            outlived.map(|it| Outlived { until: it.until.min(delivered), ..it })
+        });
+        let floor = self.holdings.floor(log, class);
+        everywhere.into_iter().chain(once_delivered).filter(|it| it.until > floor).collect()
+    }
+
+    /// Yields the other full members that may want bodies of a log's class. Those that have said nothing yet count.
+    fn wanting(&self, log: &LogId, class: Class) -> impl Iterator<Item = &NodeId> {
+        self.control.full_members().filter(move |member| {
+            let is_edge = self.control.storage_policy(member).is_some_and(|it| it.relies_on_copies && it.limits_peers);
+            let fetches = self.gossip.dropped_below(member, log, class) < u64::MAX;
+            **member != log.node && fetches && !is_edge
+        })
+    }
+
+    /// Returns `None` if the member keeps the class for ever.
+    fn outlived_at(&self, member: &NodeId, log: &LogId, class: Class) -> Option<Outlived> {
+        let StoragePolicy { max_age_ms, keep_rules, .. } = self.control.storage_policy(member)?;
+        // Keep rules spare events past the age, and the member has applied its own only to the bodies that it has settled.
+        let until = if *keep_rules == 0 { u64::MAX } else { self.gossip.settled_with(member, log, class) };
+        Some(Outlived { until, age_ms: *max_age_ms.get(&class)? })
+    }
+
+    /// Remembers what is confirmed now, because a member stops reporting a body when it has expired there.
+    fn note_delivered(&mut self) {
+        let mut delivered = BTreeMap::new();
+        let all = self.dropping.own.iter().flat_map(|log| data().map(move |class| (log, class)));
+        for (log, class) in all.filter(|(log, class)| self.holdings.floor(log, *class) < self.holdings.blocks(log)) {
+            for member in self.wanting(log, class) {
+                let key = (*member, *log, class);
+                let from = self.dropping.delivered.get(&key).copied().unwrap_or(0).max(self.holdings.floor(log, class));
+                delivered.insert(key, self.gossip.held_until(log, class, from, |peer| peer == member));
+            }
+        }
+        self.dropping.delivered = delivered;
+    }
+
     /// Whether the rest of the disk budget is for this node's own events.
     pub(crate) fn has_no_room_for_peers(&self) -> bool {
         self.dropping.is_nearly_full && self.follows_data()
@@ -107,6 +177,7 @@ impl Node {
         if self.config.drop_replicated.is_none() {
             return;
         }
+        self.note_delivered();
         if must_drop && was_idle {
             self.dropping.waits_for_handovers = self.follows_data() && !self.surplus().is_empty();
             // Ask peers first and wait for the next check, so that the oldest data is dropped, not whatever is already

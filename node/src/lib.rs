@@ -50,6 +50,7 @@ mod tests;
 pub use config::{Config, Identity, Limits, Sync};
 pub use coverage::{Coverage, Freshness, LAG_MAX_MS};
 pub use draining::Undrained;
+pub use dropping::Outlived;
 pub use effect::{Effect, Effects, Receipt, Refusal};
 pub use hidden::{HiddenBody, HiddenEvents};
 pub use input::{

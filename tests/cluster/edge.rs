@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use serde_json::Value;
-use vigil_tests::{Client, Cluster, eventually};
+use vigil_tests::{Client, Cluster, dated_events, eventually};
 
 /// `storage.max_disk` of the edge node.
 pub(crate) const MAX: u64 = 64 << 20;
@@ -110,4 +110,51 @@ fn an_edge_node_drops_only_what_a_peer_holds() {
     taken += 1;
     // Nothing is lost, and nothing is there twice.
     cluster.sites[0].wait_equal(taken * BATCH, |full| full.client().count("host:edge"));
+}
+
+/// Starts a head office and a restricted edge node, which has a line that the head office has had and let expire.
+fn edge_with_an_old_line() -> Cluster {
+    let mut cluster = Cluster::with_settings(&[("office", "")]);
+    let settings = format!("profile: edge\nstorage: {{max_disk: {}MiB}}\nindex: {{memory: 16MiB}}", MAX >> 20);
+    cluster.join_restricted("edge", &settings);
+    cluster.sites[1].client().ingest(&dated_events(0..1, "old", -3_650 * 86_400));
+    let office = &mut cluster.sites[0];
+    office.wait_equal(1, |site| site.client().count("case:old"));
+    office.restart_with_settings("retention: {grace: 0s, logs: {age: 30d}}");
+    office.wait_equal(0, |site| site.client().count("case:old"));
+    cluster
+}
+
+#[test]
+fn a_line_that_has_expired_at_the_head_office_does_not_stop_an_edge_node() {
+    let mut cluster = edge_with_an_old_line();
+    // It forgets that the line was confirmed.
+    cluster.sites[1].stop();
+    cluster.sites[1].start();
+    let edge = cluster.sites[1].client();
+    (0..150).for_each(|n| eventually("room", || send(&edge, n * BATCH)));
+    cluster.sites[0].wait_equal(150 * BATCH, |site| site.client().count("host:edge"));
+}
+
+#[test]
+fn an_edge_node_keeps_an_expired_line_under_a_legal_hold() {
+    let cluster = edge_with_an_old_line();
+    let hold = [
+        "privacy",
+        "hold",
+        "place",
+        "case-7",
+        "--where",
+        "case:old",
+        "--reason",
+        "asked",
+        "--url",
+        &cluster.sites[0].node().url,
+    ];
+    let placed = vigil_tests::run(&hold);
+    assert!(placed.status.success(), "{placed:?}");
+    vigil_tests::settle();
+    let edge = cluster.sites[1].client();
+    assert!(fill(&edge, 0, 150) < 150, "the disk fills behind the line");
+    assert_eq!(edge.count("case:old"), 1);
 }

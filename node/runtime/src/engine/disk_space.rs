@@ -101,6 +101,10 @@ impl Space {
         match job {
             SpaceJob::Check => {
                 let used = self.usage.measure(&self.dir);
+                if self.is_nearly_full(used) && self.retention.relies_on_copies() {
+                    // Only retention can remove the bodies that have expired on the other members.
+                    self.retention.wake_up();
+                }
                 CoreMessage::SpaceChecked { room: self.check(used), used, exhausted: self.is_exhausted() }
             }
             SpaceJob::Drop { log, class, until, bytes } => {
@@ -118,7 +122,7 @@ impl Space {
     /// Leaves out the bodies that the lake still waits for; they are proposed again later. Expiry never waits.
     fn without_unexported(&self, why: RetireWhy, log: &LogId, class: Class, seqs: Ranges) -> Ranges {
         let Some(end) = seqs.last().map(|last| last.end).filter(|_| why != RetireWhy::Age) else { return seqs };
-        let is_nearly_full = || self.max_disk.is_some_and(|max| self.usage.measure(&self.dir) >= max / 10 * 9);
+        let is_nearly_full = || self.max_disk.is_some() && self.is_nearly_full(self.usage.measure(&self.dir));
         let is_urgent = matches!(why, RetireWhy::Size | RetireWhy::FreeDisk) || is_nearly_full();
         ranges::clip(&seqs, 0..self.exported_until(log, class, end, is_urgent))
     }
@@ -188,6 +192,10 @@ impl Space {
         if let Err(error) = self.store.reclaim(log, class, seqs) {
             tracing::warn!(%error, "cannot reclaim the space of removed data; retrying with the next removal");
         }
+    }
+
+    fn is_nearly_full(&self, used: u64) -> bool {
+        self.max_disk.is_some_and(|max| used >= max / 10 * 9)
     }
 
     fn is_exhausted(&self) -> bool {

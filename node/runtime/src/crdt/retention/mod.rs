@@ -54,6 +54,7 @@ pub(crate) use self::volumes::Volumes;
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
+use crate::base::data_dir::{RETENTION_CLOCK_FILE, RETENTION_RULES_FILE};
 use crate::base::headers::sealed;
 use crate::base::shared::Shared;
 use crate::base::subsystem::Tasks;
@@ -138,8 +139,8 @@ impl BlockingWorker for PeerFloors {
 impl RetentionWorker {
     pub(crate) fn start(self, tasks: &mut Tasks) {
         let memory = Memory {
-            clock_guard: ClockGuard::open(self.dir.join("retention.looked")),
-            grace_period: GracePeriod::open(self.dir.join("retention.rules")),
+            clock_guard: ClockGuard::open(self.dir.join(RETENTION_CLOCK_FILE)),
+            grace_period: GracePeriod::open(self.dir.join(RETENTION_RULES_FILE)),
             stalls: Stalls::default(),
         };
         let retention = Arc::new(self);
@@ -184,7 +185,7 @@ impl RetentionWorker {
         self.declare_policy(&view, configured, rules);
 
         let heads = self.store.log_heads();
-        let has_work = !rules.is_empty() || view.control.marked().next().is_some();
+        let has_work = !rules.is_empty() || view.control.marked().next().is_some() || !view.outlived.is_empty();
         tracing::debug!(logs = heads.len(), has_work, paused = why_paused.is_some(), "began a retention pass");
         if has_work {
             let peer_time = heads.iter().filter(|head| head.log.node != view.me).map(sealed).max();
@@ -285,7 +286,9 @@ impl RetentionWorker {
             (RetireWhy::Size, &plan.oversize, &tracker.retired),
             (RetireWhy::FreeDisk, &plan.early, &tracker.cleanups),
         ];
-        for (why, selection, counter) in selections {
+        // Not for their age, which would have the other members delete them without asking their own rules.
+        let outlived = plan.outlived.iter().map(|selection| (RetireWhy::Size, selection, &tracker.retired));
+        for (why, selection, counter) in selections.into_iter().chain(outlived) {
             if selection.seqs.is_empty() {
                 continue;
             }

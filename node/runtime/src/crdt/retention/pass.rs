@@ -1,12 +1,13 @@
 //! One retention pass: decides for each log which bodies go, and why.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use vigil_crdt::control::Control;
 use vigil_crdt::{LogHead, LogStore};
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, ClassSet, LogId, NodeId};
-use vigil_node::Node;
+use vigil_node::{Node, Outlived};
 use vigil_settings::retention_rules::{ClassRule, Rules};
 
 use super::guards::Guards;
@@ -21,6 +22,8 @@ pub(crate) struct ClusterView {
     own_expired: BTreeMap<(LogId, Class), Ranges>,
     /// See [`Node::evictable_until`]; for the logs whose bodies another member depends on.
     evictable_until: BTreeMap<(LogId, Class), u64>,
+    /// See [`Node::outlived`]; without empty lists.
+    pub(super) outlived: BTreeMap<(LogId, Class), Vec<Outlived>>,
 }
 
 impl ClusterView {
@@ -39,7 +42,10 @@ impl ClusterView {
                 evictable_until.insert((log, class), until);
             }
         }
-        ClusterView { me, control: node.control().clone(), own_expired, evictable_until }
+        let all = node.logs().flat_map(|log| Class::ALL.map(|class| (*log, class)));
+        let outlived = all.map(|(log, class)| ((log, class), node.outlived(&log, class)));
+        let outlived = outlived.filter(|(_, ages)| !ages.is_empty()).collect();
+        ClusterView { me, control: node.control().clone(), own_expired, evictable_until, outlived }
     }
 
     /// Returns the logs of which only confirmed copies elsewhere allow deleting bodies for their size.
@@ -67,6 +73,8 @@ pub(super) struct LogPlan<'a> {
     pub(super) log: LogSurvey<'a>,
     /// Bodies that have expired by age or by their author's mark.
     pub(super) expired: Selection,
+    /// Bodies of an edge node that have expired on the members which would keep them.
+    pub(super) outlived: Vec<Selection>,
     /// Bodies that go because their class is too large.
     pub(super) oversize: Selection,
     /// Bodies that go because the disk is nearly full.
@@ -96,7 +104,12 @@ impl<'a> RetentionPass<'a> {
     /// Returns the classes to which a rule or a mark applies.
     pub(super) fn classes(&self) -> ClassSet {
         let marked = self.view.control.marked().map(|(_, class)| class);
-        marked.chain(self.rules.classes.keys().copied()).filter(|class| *class != Class::Control).collect()
+        let outlived = self.view.outlived.keys().map(|(_, class)| *class);
+        marked
+            .chain(outlived)
+            .chain(self.rules.classes.keys().copied())
+            .filter(|class| *class != Class::Control)
+            .collect()
     }
 
     /// Chooses the expired bodies of a class in each log.
@@ -115,9 +128,23 @@ impl<'a> RetentionPass<'a> {
             }
             let mut log = survey.open(self.store, self.guards, head, class, own);
             let expired = plan::expired(&mut log, cutoff, &due, GuardCheck::Full, self.is_stopping);
-            plans.push(LogPlan { log, expired, oversize: Selection::default(), early: Selection::default() });
+            let outlived = self.outlived(&mut log);
+            plans.push(LogPlan { log, expired, outlived, oversize: Selection::default(), early: Selection::default() });
         }
         plans
+    }
+
+    fn outlived(&self, log: &mut LogSurvey<'_>) -> Vec<Selection> {
+        let ages = self.view.outlived.get(&(log.head.log, log.class)).into_iter().flatten();
+        let select = |Outlived { until, age_ms }: &Outlived| {
+            let cutoff = Cutoff::of(Duration::from_millis(*age_ms), self.guards.now());
+            let until = self.first_to_upload(log).min(*until);
+            let mut selection = plan::expired(log, cutoff, &[], GuardCheck::Full, self.is_stopping);
+            selection.seqs =
+                ranges::subtract(&ranges::clip(&selection.seqs, 0..until), &log.head.dropped_seqs(log.class));
+            selection
+        };
+        ages.map(select).collect()
     }
 
     /// Returns `None` for the log of another node.

@@ -62,6 +62,11 @@ impl RetentionTracker {
         (now.0.saturating_sub(at.0) < Timestamp::DAY).then_some(warning)
     }
 
+    /// Whether this node drops its own bodies once other members hold them.
+    pub(crate) fn relies_on_copies(&self) -> bool {
+        self.gaps.policy.read().relies_on_copies
+    }
+
     /// Returns the current rules.
     pub(crate) fn rules(&self) -> Arc<Rules> {
         self.rules.read().clone()
