@@ -41,18 +41,24 @@ impl ColdStorage {
 
     /// Returns how many of these events are still on this disk under a legal hold.
     #[expect(clippy::disallowed_methods, reason = "it counts what is on this disk")]
-    pub(super) fn held_on_disk<'a>(&self, bodies: impl Iterator<Item = (&'a LogId, u64, Class, &'a [u32])>) -> u64 {
+    pub(super) fn held_on_disk<'a>(
+        &self,
+        bodies: impl Iterator<Item = (&'a LogId, u64, Class, &'a [u32])>,
+    ) -> Result<u64, ColdStorageError> {
         let legal_holds = LegalHolds::read(self.members.snapshot().holds(), &*self.store);
         if legal_holds.is_empty() {
-            return 0;
+            return Ok(0);
         }
-        let held = |(log, seq, class, offsets): (&LogId, u64, Class, &[u32])| {
-            let (_, records) = self.store.body(BlockRef { log: self.store.log_number(log)?, seq }, class).ok()??;
-            Some((offsets.len() - legal_holds.free(class, offsets, &records).len()) as u64)
-        };
-        bodies.filter_map(held).sum()
+        let mut held = 0;
+        for (log, seq, class, offsets) in bodies {
+            let Some(log) = self.store.log_number(log) else { continue };
+            let Some((_, records)) = self.store.body(BlockRef { log, seq }, class)? else { continue };
+            held += (offsets.len() - legal_holds.free(class, offsets, &records).len()) as u64;
+        }
+        Ok(held)
     }
 
+    /// A damaged body is not, so its events are counted in cold storage.
     fn is_on_disk(&self, log: &LogId, seq: u64, class: Class) -> bool {
         let body = self.store.log_number(log).map(|log| self.store.erased(BlockRef { log, seq }, class));
         matches!(body, Some(Ok(Some(_))))

@@ -88,7 +88,7 @@ impl ColdStorage {
         let Some(request) = control.erasures().request(id) else { return Ok(()) };
         let held = self.erase_from(owner, &[*id])?.get(id).copied().unwrap_or(0);
         // Such events are in the objects too.
-        let on_disk = self.held_on_disk(request.bodies().filter(|(log, ..)| log.node == *owner));
+        let on_disk = self.held_on_disk(request.bodies().filter(|(log, ..)| log.node == *owner))?;
         let step = CoverageStep::Cleaned { member: *owner, events: request.events(), held: held + on_disk };
         self.change(Op::Coverage { request: *id, step })?;
         tracing::info!(request = %id, "erased events from a removed member's cold storage");

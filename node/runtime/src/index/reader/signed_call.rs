@@ -57,8 +57,9 @@ impl SentBody {
         }
         let (salts, records) = store.decode(class, &self.encoded).map_err(|error| error.to_string())?;
         let block = store.log_number(&self.log).map(|log| BlockRef { log, seq: self.seq });
+        let header = block.map_or(Ok(None), |block| store.header(block));
         // Without the header, as after pruning, the member is trusted as it is for the results of queries.
-        if let Some(signed) = block.and_then(|block| store.header(block).ok().flatten()) {
+        if let Some(signed) = header.map_err(|error| format!("a body whose header cannot be read here: {error}"))? {
             let claimed = signed.header.body(class).ok_or("a body that its header does not list")?;
             body::verify(claimed, &records, &salts).map_err(|error| error.to_string())?;
         }

@@ -10,8 +10,8 @@ use parking_lot::Mutex;
 use vigil_accounts::PersonId;
 use vigil_accounts::personal::{self, Location, Topic, VALUE_BYTES_MAX};
 use vigil_backend::{ClusterFailure, FailureKind, fail, restricted_member};
-use vigil_crdt::LogStore;
 use vigil_crdt::control::{Change, Control, Op};
+use vigil_crdt::{LogStore, StoreError};
 use vigil_model::cipher::Key;
 use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, RequestId, Value};
 
@@ -89,7 +89,7 @@ impl Store {
         topic.location().map(|at| self.decrypt(&control, &topic, &at).ok_or_else(unreadable)).transpose()
     }
 
-    /// Returns `None` if the event or the key is missing locally, or the event is erased.
+    /// Returns `None` if the event or the key is missing locally, or the event is erased or damaged.
     pub(super) fn decrypt(&self, control: &Control, topic: &Topic<'_>, at: &Location) -> Option<Vec<u8>> {
         if control.erasures().contains(&at.event) {
             return None;
@@ -98,18 +98,21 @@ impl Store {
             return self.briefing.item(&at.event);
         }
         let key = *self.keys(control).get(&at.key)?;
-        let encrypted = self.ciphertext(&at.event)?;
+        let report = |error: &StoreError| tracing::warn!(%error, "cannot read the data of an account");
+        let encrypted = self.ciphertext(&at.event).inspect_err(report).unwrap_or_default()?;
         let mut value = Vec::new();
         let context = context(topic.owner, topic.name);
         shared_keys::cipher(&key, &at.salt.0).decrypt(0, &context, &encrypted, &mut value).then_some(value)
     }
 
     #[expect(clippy::disallowed_methods, reason = "audit events stay on every full member")]
-    fn ciphertext(&self, event: &EventId) -> Option<Vec<u8>> {
-        let block = BlockRef { log: self.logs.log_number(&event.log)?, seq: event.seq };
-        let (_, records) = self.logs.body(block, Class::Audit).ok()??;
-        let record = records.get(event.offset as usize)?;
-        BASE64.decode(record.get(CIPHERTEXT)?.as_str()?.as_bytes()).ok()
+    fn ciphertext(&self, event: &EventId) -> Result<Option<Vec<u8>>, StoreError> {
+        let Some(log) = self.logs.log_number(&event.log) else { return Ok(None) };
+        let body = self.logs.body(BlockRef { log, seq: event.seq }, Class::Audit)?;
+        Ok(body.and_then(|(_, records)| {
+            let record = records.get(event.offset as usize)?;
+            BASE64.decode(record.get(CIPHERTEXT)?.as_str()?.as_bytes()).ok()
+        }))
     }
 
     /// Writes new values of one owner. They become visible together.
@@ -160,12 +163,15 @@ impl Store {
         let versions = personal::topics(&documents).filter(|topic| topic.owner == owner);
         let events = versions.flat_map(|topic| topic.versions().collect::<Vec<_>>()).filter_map(|it| it.location);
         let orphans = self.orphans_of_erased_users(&self.members.snapshot());
-        self.destroy(events.map(|location| location.event).chain(orphans).collect(), reason).await
+        let events = events.map(|location| location.event).chain(orphans.iter().flatten().copied()).collect();
+        let request = self.destroy(events, reason).await?;
+        // What could be read is erased in any case, but the caller must not take that for all.
+        orphans.map(|_| request)
     }
 
     /// Returns the values of erased users whose pointers a member's removal has undone. Such a pointer still has the
     /// salt, so a member that holds it can decrypt the value.
-    pub(super) fn orphans_of_erased_users(&self, control: &Control) -> Vec<EventId> {
+    pub(super) fn orphans_of_erased_users(&self, control: &Control) -> Result<Vec<EventId>, ClusterFailure> {
         let documents = control.documents().of_kind(personal::KIND);
         let mut orphans = Vec::new();
         for removed in control.members().values().map(|member| member.node).filter(|node| !control.active(node)) {
@@ -181,8 +187,15 @@ impl Store {
         }
         // The author is no longer trusted, so its pointers must not take other audit events, or values in use.
         let in_use = super::events(control);
-        orphans.retain(|event| !in_use.contains(event) && self.ciphertext(event).is_some());
-        orphans
+        let mut values = Vec::new();
+        for event in orphans.into_iter().filter(|event| !in_use.contains(event)) {
+            let damaged = |error: StoreError| {
+                let message = format!("an old version of personal data cannot be read, and is not erased yet: {error}");
+                fail(FailureKind::Unavailable, "account_unreadable", &message, "repair the log: vigil audit verify")
+            };
+            values.extend(self.ciphertext(&event).map_err(damaged)?.map(|_| event));
+        }
+        Ok(values)
     }
 
     /// Requests erasure of those `events` that no request covers yet.
