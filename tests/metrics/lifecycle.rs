@@ -120,6 +120,8 @@ fn samples_survive_a_backup_and_an_archive() {
     vigil(&["export", "--format", "native", "-o", &path("all.vigil"), "--url", &url]);
     cluster.sites[0].stop();
 
+    let logs = run(&["export", "--blocks", &path("all.vigil"), "--file", &path("logs.ndjson")]);
+    assert!(String::from_utf8_lossy(&logs.stderr).contains("export them with --class metrics"), "{logs:?}");
     vigil(&["export", "--blocks", &path("all.vigil"), "--class", "metrics", "--file", &path("rows.ndjson")]);
     let rows = std::fs::read_to_string(path("rows.ndjson")).expect("readable");
     assert_eq!(rows.lines().filter(|row| row.contains(r#""user":"ann""#) && row.contains("_value")).count(), 3);

@@ -12,7 +12,7 @@ use vigil_crdt::stored::StoredBody;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt_rocksdb::ZstdCodec;
 use vigil_index::Lens;
-use vigil_model::{Class, EventId, LogId, Record, Records, Timestamp};
+use vigil_model::{Class, ClassSet, EventId, LogId, Record, Records, Timestamp};
 use vigil_query::{Permission, parse};
 use vigil_runtime::encryption::envelope;
 
@@ -47,13 +47,22 @@ pub(super) fn read(
     let mut seen = BTreeSet::new();
     let mut refused = Vec::new();
     let mut series = ArchivedSeries::default();
+    let mut classes = ClassSet::default();
     for path in files(paths)? {
         // A file is accepted or rejected as a whole.
         if let Err(failure) = import::verify(context, &path, &recovery_keys) {
             refused.push(format!("{}: nothing was imported from it", failure.message));
             continue;
         }
-        import::read(context, &path, &recovery_keys, &mut |frame| choice.take(frame, &mut seen, &mut series, spool))?;
+        import::read(context, &path, &recovery_keys, &mut |frame| {
+            classes = classes.union(frame.bodies.iter().map(|(class, _)| *class).collect());
+            choice.take(frame, &mut seen, &mut series, spool)
+        })?;
+    }
+    if question.class.is_none() {
+        for class in [Class::Metrics, Class::Traces].into_iter().filter(|class| classes.has(*class)) {
+            context.style.note(&format!("the {class} in these files are left out; export them with --class {class}"));
+        }
     }
     series.note().iter().for_each(|note| context.style.note(note));
     if paths.iter().any(|path| path.is_dir()) {
