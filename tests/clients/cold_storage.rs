@@ -423,3 +423,42 @@ fn old_events_move_through_the_xml_api_of_google() {
     let confirmed = format!("{AT_ONCE}, old_versions_expire: true");
     start(&confirmed).check_all_operations();
 }
+
+#[test]
+fn a_node_is_backed_up_to_a_bucket_and_restored_with_its_certificate() {
+    let server = Server::moto("http", &[]);
+    server.owner(&["make"]);
+    let place = tempfile::tempdir().unwrap();
+    let [data, restored] = ["data", "restored"].map(|name| place.path().join(name));
+    let bucket = "s3://logs/backups";
+    let variables = [&KEYS[..], &[("VIGIL_BACKUP_ENDPOINT", &server.endpoint)]].concat();
+    let environment = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+    let mut options = NodeOptions { environment: environment.collect(), ..NodeOptions::default() };
+    options
+        .environment
+        .extend([("VIGIL_BACKUP_TO", bucket), ("VIGIL_BACKUP_KEEP", "2")].map(|(a, b)| (a.into(), b.into())));
+    let node = Archiving(NodeProcess::start_with(&data, &options));
+    let command = |arguments: &[&str]| {
+        let output =
+            vigil_tests::clean_command().envs(variables.clone()).args(arguments).arg("--json").output().unwrap();
+        assert!(output.status.success(), "{arguments:?}: {output:?}");
+        serde_json::from_slice::<Value>(&output.stdout).unwrap()
+    };
+    eventually("the scheduled backup is made", || {
+        node.0.client().get("/v1/status", &[]).unwrap().json()["backup"]["last"].is_string()
+    });
+
+    node.ingest();
+    for name in ["tls.key", "tls.crt"] {
+        std::fs::write(data.join(name), name).unwrap();
+    }
+    let [_, second] = [(); 2].map(|()| command(&["backup", bucket, "--keep", "2", "--url", &node.0.url]));
+    assert!(second["new_bytes"].as_u64().unwrap() * 2 < second["bytes"].as_u64().unwrap(), "{second}");
+    assert_eq!(command(&["backup", "verify", bucket])["backups"].as_array().map(Vec::len), Some(2));
+    node.0.stop();
+
+    let key = data.join("node.key");
+    command(&["restore", bucket, "--data-dir", &restored.to_string_lossy(), "--key", &key.to_string_lossy()]);
+    assert_eq!(std::fs::read_to_string(restored.join("tls.key")).unwrap(), "tls.key");
+    assert_eq!(NodeProcess::start_with(&restored, &options).client().count("*"), EVENTS);
+}

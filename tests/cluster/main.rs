@@ -34,6 +34,7 @@ mod refusals;
 mod remote;
 mod removal;
 mod repair;
+mod restores;
 mod restricted;
 mod retention;
 mod retries;

@@ -32,11 +32,23 @@ pub trait BackupBackend: Send + Sync {
     fn export(&self, choice: ArchiveSelection) -> Boxed<'static, Result<Pieces, ClusterFailure>>;
 
     /// Starts importing an archive of this cluster. Refuses one of another cluster.
-    fn import(&self, cluster: ClusterId) -> Boxed<'static, Result<Box<dyn ArchiveImport>, ClusterFailure>>;
+    fn import(
+        &self,
+        cluster: ClusterId,
+        deleted: DeletedEvents,
+    ) -> Boxed<'static, Result<Box<dyn ArchiveImport>, ClusterFailure>>;
 }
 
 /// The bytes of an exported archive, or the error that ends it early.
 pub type Pieces = BoxStream<'static, Result<Vec<u8>, vigil_crdt::StoreError>>;
+
+/// What an import does with the events that retention has deleted, although the present rules would keep them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DeletedEvents {
+    Count,
+    /// Stores them again, as new events.
+    Recover,
+}
 
 /// An import in progress.
 pub trait ArchiveImport: Send {
@@ -242,4 +254,23 @@ pub struct Imported {
     /// Why other such objects, for which the archive has events, were not rewritten.
     #[serde(default)]
     pub failed_repairs: Vec<String>,
+    /// Log events and spans that were not imported because retention has deleted them, although the present rules would
+    /// keep them. `recover=true` stores them again.
+    #[serde(default)]
+    pub deleted_events: u64,
+    /// Deleted events that this import has stored again, as new events.
+    #[serde(default)]
+    pub recovered_events: u64,
+    /// Deleted events that were left out because an earlier import has stored them again.
+    #[serde(default)]
+    pub recovered_before: u64,
+    /// Deleted events that were left out because a member that cannot be asked may still hold them.
+    #[serde(default)]
+    pub undecided_events: u64,
+    /// Deleted events that were left out because they are too old for the present rules too.
+    #[serde(default)]
+    pub expired_events: u64,
+    /// Blocks of metrics that retention has deleted, although the present rules would keep them. They cannot be recovered.
+    #[serde(default)]
+    pub deleted_metric_blocks: u64,
 }

@@ -110,7 +110,7 @@ pub use assistant::{
 pub use audited_queries::AuditedQueries;
 pub use backup::{
     ArchiveImport, ArchiveSelection, BackupBackend, BackupDone, BackupGap, BackupProgress, BackupRequest, BackupSet,
-    BackupSetTask, Imported, KnownErasure, MemberBackup, Pieces, Redundancy,
+    BackupSetTask, DeletedEvents, Imported, KnownErasure, MemberBackup, Pieces, Redundancy,
 };
 pub use checks::{
     CheckBackend, CheckList, CheckOutage, CheckSite, CheckState, CheckStatus, CheckTrial, CheckTrialRequest,

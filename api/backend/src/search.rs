@@ -96,6 +96,16 @@ pub trait SearchBackend: Send + Sync {
         Box::pin(std::future::ready(Ok(None)))
     }
 
+    /// Names this start of the store. A restore may give the local sequence numbers of an earlier one to other blocks.
+    fn incarnation(&self) -> Option<vigil_model::Timestamp> {
+        None
+    }
+
+    /// Returns up to which local sequence number the store is as it was in an incarnation.
+    fn shared_with(&self, _incarnation: vigil_model::Timestamp) -> u64 {
+        u64::MAX
+    }
+
     /// Returns where a tail goes on that has its mark from the member `issuer`.
     fn tail_entry(&self, issuer: NodeId, _mark: TailMark) -> Boxed<'static, Result<TailEntry, QueryFailure>> {
         Box::pin(std::future::ready(Err(vigil_index::QueryError::CursorOtherNode(issuer.to_string()).into())))

@@ -167,8 +167,8 @@ impl Client {
     }
 
     /// Streams `body` in a POST request. An error status becomes a failure.
-    pub fn upload(&self, path: &str, mut body: impl Read) -> Result<Vec<u8>, Failure> {
-        let request = self.authorized(self.agent.post(self.uri(path, &[])));
+    pub fn upload(&self, path: &str, query: &[(&str, String)], mut body: impl Read) -> Result<Vec<u8>, Failure> {
+        let request = self.authorized(self.agent.post(self.uri(path, query)));
         let request = request.header("content-type", "application/octet-stream");
         let request = request.config().timeout_global(Some(self.time_limit)).build();
         let answer = request.send(ureq::SendBody::from_reader(&mut body));

@@ -7,7 +7,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::Response;
 use futures::StreamExt;
-use vigil_backend::{ArchiveImport, ArchiveSelection, ClusterFailure, FailureKind, Imported, read_time};
+use vigil_backend::{ArchiveImport, ArchiveSelection, ClusterFailure, DeletedEvents, FailureKind, Imported, read_time};
 use vigil_crdt::archive::{ArchiveError, Decoder, Item};
 use vigil_model::{Class, ClassSet, Epoch, LogId, NodeId, Timestamp};
 
@@ -43,9 +43,15 @@ pub(super) fn routes(api: &mut Routes) {
     api.post("/v1/import", Need::Administer, import, |op| {
         op.id("importArchive").summary("Import an archive of this cluster's blocks");
         op.details("Verifies every signature, link and root. Blocks that the node already has are skipped.");
+        op.query("recover").boolean().default(false).about(
+            "Store the log events and spans that retention has deleted again, as new events, if the present rules keep \
+             them. Erased events stay erased",
+        );
         op.body().media("application/vnd.vigil.archive").schema(json_text!({ "type": "string", "format": "binary" }));
         op.response(200).json::<Imported>().about("The whole archive is durable on this node").example(json_text!({
-            "blocks": 5120, "new_blocks": 312, "new_events": 90211, "repaired_objects": 0, "failed_repairs": []
+            "blocks": 5120, "new_blocks": 312, "new_events": 90211, "repaired_objects": 0, "failed_repairs": [],
+            "deleted_events": 0, "recovered_events": 0, "recovered_before": 0, "undecided_events": 0,
+            "expired_events": 0, "deleted_metric_blocks": 0
         }));
         op.errors(&[400, 409]);
     });
@@ -112,10 +118,13 @@ fn class(text: &str) -> Result<Class, Failure> {
 /// `POST /v1/import`
 async fn import(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("archive.import", &request);
-    Params::of_uri(request.uri()).finish(&[])?;
+    let mut params = Params::of_uri(request.uri());
+    let deleted =
+        if params.read::<bool>("recover")? == Some(true) { DeletedEvents::Recover } else { DeletedEvents::Count };
+    params.finish(&["recover"])?;
     let (parts, body) = request.into_parts();
     let mut reader = BodyReader::open(&parts.headers, body, ARCHIVE_BYTES_MAX, app.options.time_limit).await?;
-    let taken = take(&app, &mut reader).await;
+    let taken = take(&app, &mut reader, deleted).await;
     if taken.is_err() {
         reader.drain().await;
     }
@@ -127,7 +136,7 @@ async fn import(State(app): State<Arc<App>>, request: Request) -> Result<Respons
 }
 
 /// Decodes the body and passes each block to the node as it arrives.
-async fn take(app: &App, reader: &mut BodyReader) -> Result<Imported, Failure> {
+async fn take(app: &App, reader: &mut BodyReader, deleted: DeletedEvents) -> Result<Imported, Failure> {
     let backups = backups_of(&*app.backend)?;
     let mut decoder: Decoder = Decoder::default();
     let mut intake: Option<Box<dyn ArchiveImport>> = None;
@@ -135,7 +144,7 @@ async fn take(app: &App, reader: &mut BodyReader) -> Result<Imported, Failure> {
         decoder.push(piece);
         while let Some(item) = decoder.next_item().map_err(bad)? {
             match item {
-                Item::Manifest(manifest) => intake = Some(backups.import(manifest.cluster).await?),
+                Item::Manifest(manifest) => intake = Some(backups.import(manifest.cluster, deleted).await?),
                 Item::Block(frame) => begun(&mut intake).block(*frame).await?,
                 Item::End(_) => {}
             }

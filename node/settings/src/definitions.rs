@@ -372,7 +372,20 @@ pub const SETTINGS: &[Setting] = &[
         path: "backup.to",
         kind: Kind::PathOrNone,
         default: "none",
-        help: "Directory for scheduled backups, on another disk. Without it there are none.",
+        help: "Directory on another disk, or s3://, az:// or gs:// and a bucket, for scheduled backups. Without it there \
+               are none.",
+    },
+    Setting {
+        path: "backup.endpoint",
+        kind: Kind::Text(1_024),
+        default: "",
+        help: "Like archive.endpoint, for backups in a bucket.",
+    },
+    Setting {
+        path: "backup.region",
+        kind: Kind::Text(64),
+        default: "",
+        help: "Like archive.region, for backups in a bucket.",
     },
     Setting {
         path: "backup.every",

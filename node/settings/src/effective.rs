@@ -45,6 +45,10 @@ impl Loaded {
             certificate_warning: Duration::from_millis(number_of(at("certificates.warn_before"))),
             assistant: crate::assistant::settings(&self.values),
             backup: backup(&at),
+            backup_store: S3 {
+                endpoint: text_of(at("backup.endpoint")).unwrap_or_default(),
+                region: text_of(at("backup.region")).unwrap_or_default(),
+            },
             checks: crate::checks::settings(&self.values, fleet.delegate),
             public_url: at("web.public_url").to_string().parse().ok(),
             trusted_proxies: list_of(at("web.trusted_proxies"))
@@ -177,7 +181,8 @@ fn tls(at: &At<'_>) -> Tls {
 
 fn backup(at: &At<'_>) -> Option<BackupSettings> {
     Some(BackupSettings {
-        to: file_of(at("backup.to"))?,
+        // Without a slash at its end, a URL is the parent of its backups.
+        to: file_of(at("backup.to"))?.components().as_path().to_owned(),
         every: Duration::from_millis(number_of(at("backup.every"))),
         keep: usize::try_from(number_of(at("backup.keep"))).unwrap_or(usize::MAX),
     })

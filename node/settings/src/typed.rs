@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use vigil_backend::PublicUrl;
-use vigil_crdt_object_store::StoreLocation;
+use vigil_crdt_object_store::{S3, StoreLocation};
 use vigil_gossip_libp2p::{Discovery, LaneChoice};
 use vigil_model::ClassSet;
 use vigil_net::Network;
@@ -62,6 +62,8 @@ pub struct Settings {
     pub certificate_warning: Duration,
     /// Scheduled backups; `None` without `backup.to`.
     pub backup: Option<BackupSettings>,
+    /// `backup.endpoint` and `backup.region`, which also apply to backups on request.
+    pub backup_store: S3,
     /// `web.public_url`
     pub public_url: Option<PublicUrl>,
     /// `web.trusted_proxies`
@@ -139,7 +141,7 @@ pub struct BootstrapSettings {
 /// `backup.*`
 #[derive(Clone, Debug, PartialEq)]
 pub struct BackupSettings {
-    /// `backup.to`: the directory that holds the backups.
+    /// `backup.to`: the directory that holds the backups, or the URL of a bucket.
     pub to: PathBuf,
     /// `backup.every`
     pub every: Duration,

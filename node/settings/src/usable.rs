@@ -2,6 +2,7 @@
 
 use std::path::Component;
 
+use vigil_crdt_object_store::BUCKET_SCHEMES;
 use vigil_model::units::size_text;
 
 use super::check::Values;
@@ -25,8 +26,12 @@ fn index_memory(values: &Values) -> Option<Problem> {
 fn backup_directory(values: &Values) -> Option<Problem> {
     let found = values.get("backup.to")?;
     let (Value::Path(to), Value::Path(data_dir)) = (&found.value, &values.get("data_dir")?.value) else { return None };
+    let scheme = to.to_str().and_then(|text| text.split_once("://"));
+    if scheme.is_some_and(|(scheme, bucket)| BUCKET_SCHEMES.contains(&scheme) && !bucket.is_empty()) {
+        return None;
+    }
     if !to.is_absolute() || to.components().any(|part| part == Component::ParentDir) {
-        let message = "`backup.to` must be an absolute path without `..`, such as /mnt/backup";
+        let message = "`backup.to` must be an absolute path without `..`, such as /mnt/backup, or a bucket, such as s3://backups/vigil";
         return Some(Problem::error(found.origin.clone(), message));
     }
     if to.starts_with(std::path::absolute(data_dir).ok()?) {

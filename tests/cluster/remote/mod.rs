@@ -6,7 +6,7 @@ mod full_node;
 mod load_balancer;
 mod reader;
 mod rules;
-mod tails;
+pub(crate) mod tails;
 
 use std::ops::Range;
 

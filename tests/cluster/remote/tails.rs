@@ -14,12 +14,12 @@ fn tail(site: &Site, parameter: &str) -> impl Iterator<Item = Value> + use<> {
     tail_of(site, "level:error", parameter)
 }
 
-pub(super) fn first_cursor(site: &Site) -> String {
+pub(crate) fn first_cursor(site: &Site) -> String {
     let cursor = tail(site, "").find_map(|line| line["_cursor"].as_str().map(str::to_owned));
     cursor.expect("a tail begins with its cursor")
 }
 
-pub(super) fn tail_of(site: &Site, query: &str, parameter: &str) -> impl Iterator<Item = Value> + use<> {
+pub(crate) fn tail_of(site: &Site, query: &str, parameter: &str) -> impl Iterator<Item = Value> + use<> {
     let request = ureq::get(format!("{}/v1/tail?q={query}&cursors=true&{parameter}", site.node().url));
     let response = request.config().timeout_global(Some(TIME_LIMIT)).build().call();
     let lines = BufReader::new(response.expect("the tail opens").into_body().into_reader()).lines();

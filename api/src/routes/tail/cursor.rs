@@ -1,6 +1,6 @@
 //! The position of a tail, as text that a client sends back to resume: `node.local_seq`, or `node.local_seq.seen`
-//! within a block. In a cluster, `~` and a mark for the other members follow the node. Earlier releases then take the
-//! cursor for one of another node.
+//! within a block. After the node come `~`, a mark for the other members and the incarnation of the store. Release 0.2
+//! reads the incarnation as one more author of the mark, and earlier ones take the cursor for one of another node.
 
 use std::fmt;
 
@@ -8,9 +8,12 @@ use data_encoding::BASE64URL_NOPAD;
 use vigil_backend::{QueryFailure, TailMark};
 use vigil_index::QueryError;
 use vigil_index::limits::CURSOR_BYTES_MAX;
-use vigil_model::NodeId;
+use vigil_model::{NodeId, Timestamp};
 
 use crate::http::failure::Failure;
+
+/// Stands before the incarnation, where the mark would have the start of an author's id.
+const INCARNATION_TAG: [u8; 4] = [0; 4];
 
 /// The position of a tail in one node's local sequence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,8 +60,12 @@ impl TailCursor {
 /// What a cursor says to the node that gets it.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Resumption {
-    /// It has issued the cursor itself.
-    Own(TailCursor, Option<TailMark>),
+    /// It has issued the cursor itself. Release 0.2 named no incarnation.
+    Own {
+        cursor: TailCursor,
+        mark: Option<TailMark>,
+        incarnation: Option<Timestamp>,
+    },
     OfMember(NodeId, TailMark),
 }
 
@@ -67,12 +74,12 @@ impl Resumption {
     pub(crate) fn parse(text: &str, node: &str) -> Result<Resumption, Failure> {
         let malformed = || failed(QueryError::CursorMalformed);
         let (issuer, cursor) = read(text).ok_or_else(malformed)?;
-        let (issuer, mark) = match issuer.split_once('~') {
-            Some((issuer, mark)) => (issuer, Some(read_mark(mark).ok_or_else(malformed)?)),
-            None => (issuer, None),
+        let (issuer, (mark, incarnation)) = match issuer.split_once('~') {
+            Some((issuer, suffix)) => (issuer, read_suffix(suffix).ok_or_else(malformed)?),
+            None => (issuer, (None, None)),
         };
         if issuer == node {
-            return Ok(Resumption::Own(cursor, mark));
+            return Ok(Resumption::Own { cursor, mark, incarnation });
         }
         let (member, mark) =
             NodeId::parse(issuer).zip(mark).ok_or_else(|| failed(QueryError::CursorOtherNode(issuer.to_owned())))?;
@@ -81,12 +88,27 @@ impl Resumption {
 }
 
 /// Returns the start of the cursors that a node issues.
-pub(super) fn issuer_text(node: &str, mark: &TailMark) -> String {
-    format!("{node}~{}", BASE64URL_NOPAD.encode(&mark.to_bytes()))
+pub(super) fn issuer_text(node: &str, incarnation: Option<Timestamp>, mark: Option<&TailMark>) -> String {
+    if incarnation.is_none() && mark.is_none() {
+        return node.to_owned();
+    }
+    let mut bytes = mark.unwrap_or(&TailMark::default()).to_bytes();
+    if let Some(incarnation) = incarnation {
+        bytes.extend(INCARNATION_TAG);
+        bytes.extend(incarnation.0.to_le_bytes());
+    }
+    format!("{node}~{}", BASE64URL_NOPAD.encode(&bytes))
 }
 
-fn read_mark(text: &str) -> Option<TailMark> {
-    TailMark::from_bytes(&BASE64URL_NOPAD.decode(text.as_bytes()).ok()?)
+/// Returns the mark and the incarnation. A node without other members issues the empty mark.
+fn read_suffix(text: &str) -> Option<(Option<TailMark>, Option<Timestamp>)> {
+    let bytes = BASE64URL_NOPAD.decode(text.as_bytes()).ok()?;
+    let tagged = bytes.split_last_chunk().and_then(|(start, time)| {
+        Some((start.strip_suffix(&INCARNATION_TAG)?, Some(Timestamp(i64::from_le_bytes(*time)))))
+    });
+    let (mark, incarnation) = tagged.unwrap_or((&bytes, None));
+    let mark = TailMark::from_bytes(mark)?;
+    Some(((mark != TailMark::default()).then_some(mark), incarnation))
 }
 
 impl fmt::Display for TailCursor {
@@ -105,7 +127,7 @@ fn read(text: &str) -> Option<(&str, TailCursor)> {
     fits.then_some((node, TailCursor { local_seq: local_seq.parse().ok()?, seen }))
 }
 
-fn failed(error: QueryError) -> Failure {
+pub(super) fn failed(error: QueryError) -> Failure {
     QueryFailure::from(error).into()
 }
 
@@ -118,7 +140,10 @@ mod tests {
     #[test]
     fn cursors_are_read_as_written() {
         for cursor in [TailCursor::behind(7), TailCursor { local_seq: 0, seen: Some(3) }] {
-            assert_eq!(Resumption::parse(&cursor.to_text("n"), "n"), Ok(Resumption::Own(cursor, None)));
+            assert_eq!(
+                Resumption::parse(&cursor.to_text("n"), "n"),
+                Ok(Resumption::Own { cursor, mark: None, incarnation: None })
+            );
         }
         for wrong in ["", "n", "n.", "n.x", "n.1.", "n.1.2.3", "n.-1", &format!("n.{}", "1".repeat(600))] {
             assert!(Resumption::parse(wrong, "n").is_err_and(|failure| failure.code() == "query"), "{wrong}");
@@ -131,9 +156,13 @@ mod tests {
         let authors: Vec<_> = (0..).map(|n| (NodeId([n; 32]), Hlc(u64::from(n)))).take(TailMark::AUTHORS_MAX).collect();
         let mark = TailMark::new(&authors, Hlc(99));
         let (issuer, cursor) = (NodeId([1; 32]), TailCursor { local_seq: u64::MAX, seen: Some(u32::MAX) });
-        let text = cursor.to_text(&issuer_text(&issuer.to_string(), &mark));
+        let incarnation = Some(Timestamp(5));
+        let text = cursor.to_text(&issuer_text(&issuer.to_string(), incarnation, Some(&mark)));
         assert_eq!(Resumption::parse(&text, "n"), Ok(Resumption::OfMember(issuer, mark.clone())));
-        assert_eq!(Resumption::parse(&text, &issuer.to_string()), Ok(Resumption::Own(cursor, Some(mark.clone()))));
+        assert_eq!(
+            Resumption::parse(&text, &issuer.to_string()),
+            Ok(Resumption::Own { cursor, mark: Some(mark.clone()), incarnation })
+        );
         assert_eq!([3, 77].map(|n| mark.passed_until(&NodeId([n; 32]))), [Hlc(3), Hlc(99)]);
         assert!(Resumption::parse("n~AAA.1", "n").is_err_and(|failure| failure.code() == "query"));
     }

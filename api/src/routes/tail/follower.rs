@@ -17,13 +17,13 @@ use vigil_backend::{
     Backend, Boxed, MissingKind, Portion, QueryAnswer, QueryRequest, Sensitivity, TailBatch, TailEntry, TailMark,
     TailOrder, TailReceiver, TailStep, requester, run_blocking,
 };
-use vigil_index::Requester;
 use vigil_index::limits::{ANSWER_BYTES_MAX, ANSWER_ROWS_MAX};
-use vigil_model::{LogId, Timestamp};
+use vigil_index::{QueryError, Requester};
+use vigil_model::{LogId, NodeId, Timestamp};
 use vigil_query::PermittedQuery;
 
 use super::batch_filter::{BatchFilter, Shown};
-use super::cursor::{Resumption, TailCursor, issuer_text};
+use super::cursor::{Resumption, TailCursor, failed, issuer_text};
 use super::format::Writer;
 use super::marks::Marks;
 use super::{Start, Tail};
@@ -60,6 +60,7 @@ pub(super) struct Follower {
     passed_elsewhere: Arc<BTreeMap<LogId, u64>>,
     /// The id of this node.
     node: String,
+    incarnation: Option<Timestamp>,
     marks: Marks,
     /// Number of records published before the next batch, if none is missed.
     expected: Option<u64>,
@@ -99,15 +100,17 @@ impl Follower {
         // Read the position before subscribing, so that events arriving in between are not mistaken for old ones.
         let status = app.backend.status();
         let receiver = app.backend.search().tail();
+        let incarnation = app.backend.search().incarnation();
         let mut follower = Follower {
             backend: Arc::downgrade(&app.backend),
             filter: Arc::new(BatchFilter { rows: lens, class, spans: Default::default() }),
             client: requester::current(),
             queue: app.fairness.tails.clone(),
             reference_time,
-            writer: Arc::new(Writer { format, node: status.node.clone() }),
+            writer: Arc::new(Writer { format, node: issuer_text(&status.node, incarnation, None) }),
             passed_elsewhere: Arc::default(),
             node: status.node,
+            incarnation,
             marks,
             receiver,
             passed: TailCursor::behind(status.storage.local_seq),
@@ -144,16 +147,21 @@ impl Follower {
 
     async fn resume(&mut self, app: &App, resumption: Resumption) -> Result<(), Failure> {
         match resumption {
-            Resumption::Own(cursor, mark) => {
-                self.passed = cursor;
-                mark.iter().for_each(|mark| self.use_mark(mark));
+            Resumption::Own { cursor, mark, incarnation } => {
+                let valid_until = incarnation.map_or(u64::MAX, |it| app.backend.search().shared_with(it));
+                if cursor.local_seq <= valid_until {
+                    self.passed = cursor;
+                    mark.iter().for_each(|mark| self.use_mark(mark));
+                } else if let Some((me, mark)) = NodeId::parse(&self.node).zip(mark) {
+                    self.resume_at_mark(app, me, mark).await?;
+                } else if valid_until > 0 {
+                    // The node was restored, and all that it has stored since is new to the client.
+                    self.passed = TailCursor::behind(valid_until);
+                } else {
+                    return Err(failed(QueryError::CursorGone));
+                }
             }
-            Resumption::OfMember(member, mark) => {
-                self.use_mark(&mark);
-                let entry = app.backend.search().tail_entry(member, mark).await?;
-                self.passed = TailCursor::behind(entry.local_seq);
-                self.passed_elsewhere = entry.passed_blocks;
-            }
+            Resumption::OfMember(member, mark) => self.resume_at_mark(app, member, mark).await?,
         }
         self.behind = true;
         if app.backend.search().lacks_past_events(self.filter.class) {
@@ -162,9 +170,18 @@ impl Follower {
         Ok(())
     }
 
+    async fn resume_at_mark(&mut self, app: &App, issuer: NodeId, mark: TailMark) -> Result<(), Failure> {
+        self.use_mark(&mark);
+        let entry = app.backend.search().tail_entry(issuer, mark).await?;
+        self.passed = TailCursor::behind(entry.local_seq);
+        self.passed_elsewhere = entry.passed_blocks;
+        Ok(())
+    }
+
     /// Puts a mark into all further cursors.
     fn use_mark(&mut self, mark: &TailMark) {
-        self.writer = Arc::new(Writer { format: self.writer.format.clone(), node: issuer_text(&self.node, mark) });
+        let node = issuer_text(&self.node, self.incarnation, Some(mark));
+        self.writer = Arc::new(Writer { format: self.writer.format.clone(), node });
     }
 
     fn use_reached_mark(&mut self, passed: TailCursor) {

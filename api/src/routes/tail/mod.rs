@@ -66,8 +66,8 @@ pub(super) fn routes(api: &mut Routes) {
         op.query("since")
             .about("First send up to 10,000 past events since this time, in time order: `5m` or a timestamp");
         op.query("cursor").about(
-            "Resume after this cursor. On another member of the cluster, the last events may come again. A cursor \
-             from any other node gets 410",
+            "Resume after this cursor. On another member of the cluster or after a restore, the last events may come \
+             again. A cursor from any other node gets 410",
         );
         op.header("Last-Event-ID").about("Same as `cursor`; sent by a reconnecting browser");
         op.query("cursors").boolean().default(false).about(

@@ -8,6 +8,7 @@ use crossbeam_channel::{RecvTimeoutError, bounded};
 use vigil_backend::{BackupDone, BackupProgress, BackupRequest};
 use vigil_client::{Client, Exit, Failure, read_json};
 use vigil_model::units::{count_text, size_round, span_round};
+use vigil_runtime::backup_directory::is_in_bucket;
 
 use super::lacks_texts;
 use crate::Context;
@@ -22,7 +23,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(300);
 /// Destination and options of a backup.
 #[derive(Debug, Args)]
 pub(super) struct MakeArgs {
-    /// Directory on the node's machine; the backup is created as a subdirectory of it
+    /// Directory on the node's machine, or a bucket (s3://, az://, gs://); the backup is created below it
     #[arg(value_name = "DEST", required_unless_present = "cluster")]
     dest: Option<PathBuf>,
     /// Back up every member, each to the directory in its own setting backup.to, and check that the set is whole
@@ -39,7 +40,12 @@ pub(super) struct MakeArgs {
 /// Requests a backup and waits for it to finish.
 pub(super) fn run(context: &Context, args: &MakeArgs) -> Result<Exit, Failure> {
     let dest = args.dest.as_ref().expect("clap requires it");
-    let path = std::path::absolute(dest).map_err(|error| Failure::new(Exit::Usage, error.to_string()))?;
+    if !is_in_bucket(dest) && dest.to_string_lossy().contains("://") {
+        let failure = Failure::new(Exit::Usage, format!("`{}` is neither a directory nor a bucket", dest.display()));
+        return Err(failure.hint("write a path such as /mnt/backup, or a URL that begins with s3://, az:// or gs://"));
+    }
+    let path = if is_in_bucket(dest) { Ok(dest.clone()) } else { std::path::absolute(dest) };
+    let path = path.map_err(|error| Failure::new(Exit::Usage, error.to_string()))?;
     let path = path.to_str().ok_or_else(|| Failure::new(Exit::Usage, "the path is not valid UTF-8"))?.to_owned();
     let request = BackupRequest { path, with_identity: args.with_identity, keep: args.keep.map(|keep| keep as usize) };
     let client = context.client()?;

@@ -10,7 +10,8 @@ use std::path::{Path, PathBuf};
 use clap::{Args, Subcommand};
 use vigil_client::{Exit, Failure};
 use vigil_model::units::events_text;
-use vigil_runtime::backup_directory::{Backup, BackupError, Manifest, list as backups};
+use vigil_runtime::backup_directory::{Backup, BackupError, Manifest, Stores};
+use vigil_settings::{Layers, load};
 
 use crate::Context;
 use crate::args::template;
@@ -22,6 +23,7 @@ use crate::args::template;
         vigil backup /mnt/backup                  into a new directory there\n  \
         vigil backup /mnt/backup --keep 7         and remove all but the newest seven\n  \
         vigil backup /mnt/backup --with-identity  with the node's secret key\n  \
+        vigil backup s3://backups/vigil           into a bucket\n  \
         vigil backup --cluster                    every member, each to its own backup.to\n  \
         vigil backup list /mnt/backup\n  \
         vigil backup verify /mnt/backup\n  \
@@ -42,12 +44,12 @@ pub(crate) struct BackupArgs {
 enum BackupCommand {
     /// List the backups in a directory
     List {
-        /// The directory that holds the backups
+        /// The directory or bucket that holds the backups
         dir: PathBuf,
     },
     /// Read every file and compare it with the backup's manifest
     Verify {
-        /// A backup, or a directory that holds backups
+        /// A backup, or a directory or bucket that holds backups
         #[arg(required_unless_present = "cluster")]
         dir: Option<PathBuf>,
         /// Check that the newest backups of all members hold all events together: those in DIR, or else those in each
@@ -69,9 +71,10 @@ pub(crate) fn run(context: &Context, args: &BackupArgs) -> Result<Exit, Failure>
     }
 }
 
-/// Returns the backups in a local directory; fails if there are none.
+/// Returns the backups in a local directory or a bucket; fails if there are none.
 pub(super) fn found(dir: &Path) -> Result<Vec<Backup>, Failure> {
-    let found = backups(dir).map_err(|error| failure(&error))?;
+    let settings = load(&Layers::of_process(None, Vec::new())).settings();
+    let found = Stores::of(&settings).list(dir.components().as_path()).map_err(|error| failure(&error))?;
     if found.is_empty() {
         let hint = "make one with `vigil backup`; the directory must be on this machine";
         return Err(failure(&BackupError::Nothing(dir.to_owned())).hint(hint));
@@ -84,7 +87,7 @@ pub(super) fn failure(error: &BackupError) -> Failure {
     let exit = match error {
         BackupError::Damaged(_) | BackupError::Manifest { .. } | BackupError::Torn(_) => Exit::Integrity,
         BackupError::NotEmpty { .. } | BackupError::Nothing(_) | BackupError::ForeignKey { .. } => Exit::Usage,
-        BackupError::File { .. } => Exit::No,
+        BackupError::File { .. } | BackupError::Bucket { .. } => Exit::No,
     };
     Failure::new(exit, error.to_string())
 }

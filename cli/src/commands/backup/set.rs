@@ -34,14 +34,16 @@ fn ask_members(context: &Context, route: &str) -> Result<Exit, Failure> {
 /// Verifies the newest backup of each node in a directory or its subdirectories. It needs no node.
 pub(super) fn verify_in(context: &Context, dir: &Path) -> Result<Exit, Failure> {
     let mut newest = BTreeMap::new();
-    for backup in found_by_member(dir)? {
-        match backup.manifest {
-            Ok(manifest) => drop(newest.insert(manifest.node.clone(), (backup.path, manifest))),
+    let backups = found_by_member(dir)?;
+    for backup in &backups {
+        match &backup.manifest {
+            Ok(manifest) => drop(newest.insert(&manifest.node, (backup, manifest))),
             Err(error) => context.style.note(&format!("{} is left out: {error}", backup.path.display())),
         }
     }
     let mut verifier = Verifier::default();
-    let contributions = newest.into_values().map(|(path, manifest)| verified(&mut verifier, &path, manifest));
+    let contributions =
+        newest.into_values().map(|(backup, manifest)| verified(&mut verifier, backup, manifest.clone()));
     report(context, &judge_set(&contributions.collect::<Result<Vec<_>, _>>()?))
 }
 
@@ -61,12 +63,12 @@ fn found_by_member(dir: &Path) -> Result<Vec<Backup>, Failure> {
     Ok(backups)
 }
 
-fn verified(verifier: &mut Verifier, path: &Path, manifest: Manifest) -> Result<Contribution, Failure> {
-    let damaged = verifier.verify(path, &manifest, |_| ()).map_err(|error| failure(&error))?;
+fn verified(verifier: &mut Verifier, backup: &Backup, manifest: Manifest) -> Result<Contribution, Failure> {
+    let damaged = verifier.verify(backup, &manifest, |_| ()).map_err(|error| failure(&error))?;
     Ok(Contribution {
         node: manifest.node.clone(),
         name: manifest.name.clone(),
-        path: Some(path.display().to_string()),
+        path: Some(backup.path.display().to_string()),
         manifest: damaged.first().map_or(Ok(manifest), |damage| Err(format!("its backup is damaged, {damage}"))),
     })
 }

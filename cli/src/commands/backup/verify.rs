@@ -5,7 +5,7 @@ use std::path::Path;
 use serde_json::json;
 use vigil_client::{Exit, Failure};
 use vigil_model::units::{count_text, size_round};
-use vigil_runtime::backup_directory::{Backup, Damage, Extent, Verifier, note_verified};
+use vigil_runtime::backup_directory::{Backup, Damage, Extent, Verifier};
 
 use super::{failure, found, lacks_texts, signature_text};
 use crate::Context;
@@ -25,7 +25,7 @@ pub(super) fn run(context: &Context, dir: &Path) -> Result<Exit, Failure> {
             done += bytes;
             bar.at(done, total);
         })?;
-        if let Err(error) = note_verified(&backup.path, &damaged) {
+        if let Err(error) = backup.note_verified(&damaged) {
             let path = backup.path.display();
             context
                 .style
@@ -40,7 +40,7 @@ pub(super) fn run(context: &Context, dir: &Path) -> Result<Exit, Failure> {
 
 fn damaged(verifier: &mut Verifier, backup: &Backup, on_progress: impl FnMut(u64)) -> Result<Vec<Damage>, Failure> {
     match &backup.manifest {
-        Ok(manifest) => verifier.verify(&backup.path, manifest, on_progress).map_err(|error| failure(&error)),
+        Ok(manifest) => verifier.verify(backup, manifest, on_progress).map_err(|error| failure(&error)),
         Err(error) => Ok(vec![Damage { file: "manifest.json".to_owned(), why: error.to_string() }]),
     }
 }

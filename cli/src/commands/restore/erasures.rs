@@ -6,9 +6,10 @@ use std::sync::Arc;
 
 use vigil_client::{Exit, Failure};
 use vigil_crdt_rocksdb::RocksStore;
-use vigil_model::{Class, ClusterId, NodeId};
-use vigil_runtime::backup_directory::{ERASURES_FILE, Manifest};
-use vigil_runtime::{ExportError, control_of};
+use vigil_model::{Class, ClassSet, ClusterId, NodeId};
+use vigil_runtime::backup_directory::Manifest;
+use vigil_runtime::data_dir::ERASURES_FILE;
+use vigil_runtime::{ExportError, archive_of};
 
 use crate::Context;
 use crate::commands::audit::offline;
@@ -64,11 +65,12 @@ impl ErasureSource {
     fn write(&self, to: &Path) -> Result<(), ExportError> {
         let mut file = File::create_new(to)?;
         match self {
-            ErasureSource::Archive(from) => {
-                std::io::copy(&mut File::open(from)?, &mut file)?;
-                Ok(file.sync_all()?)
+            ErasureSource::Archive(from) => drop(std::io::copy(&mut File::open(from)?, &mut file)?),
+            // Control records point to the audit events that hold the data of users.
+            ErasureSource::Log(store, names) => {
+                archive_of(store.clone(), *names, ClassSet::one(Class::Control).with(Class::Audit), &mut file)?;
             }
-            ErasureSource::Log(store, names) => control_of(store.clone(), *names, &mut file),
         }
+        Ok(file.sync_all()?)
     }
 }

@@ -10,7 +10,7 @@ use serde_json::json;
 use vigil_client::{Exit, Failure};
 use vigil_model::units::{count_text, size_round};
 use vigil_model::{Hash, NodeId};
-use vigil_runtime::backup_directory::{Backup, BackupError, Extent, Manifest, Restored, restore};
+use vigil_runtime::backup_directory::{Backup, BackupError, Extent, Manifest, Restored, is_in_bucket, restore};
 
 use crate::Context;
 use crate::args::template;
@@ -24,13 +24,14 @@ use erasures::ErasureSource;
 #[command(
     before_help = "Examples:\n  \
         vigil restore /mnt/backup --data-dir /var/lib/vigil                       the newest there\n  \
+        vigil restore s3://backups/vigil --data-dir /var/lib/vigil\n  \
         vigil restore /mnt/backup/20260131T120000.000Z --data-dir /var/lib/vigil\n  \
         vigil restore /mnt/backup --data-dir /var/lib/vigil --key /safe/node.key  as the node that it was\n  \
         vigil restore /mnt/backup --data-dir /var/lib/vigil --erasures /var/lib/vigil.broken\n",
     help_template = template()
 )]
 pub(crate) struct RestoreArgs {
-    /// A backup, or a directory of backups, of which the newest is used
+    /// A backup, or a directory or bucket of backups, of which the newest is used
     source: PathBuf,
     /// The new data directory; must be empty or not exist
     #[arg(long, value_name = "DIR")]
@@ -48,34 +49,37 @@ pub(crate) struct RestoreArgs {
 /// Verifies the backup, then copies it.
 pub(crate) fn run(context: &Context, args: &RestoreArgs) -> Result<Exit, Failure> {
     let mut backups = found(&args.source)?;
-    if let Some(key) = &args.key {
-        let newest = newest_of_key(&backups, key)?;
+    let key = args.key.as_deref().map(|file| read_key(file).map(|key| (key, file))).transpose()?;
+    let key = key.as_ref().map(|(key, file)| (key, *file));
+    if let Some((key, file)) = key {
+        let newest = newest_of_key(&backups, key, file)?;
         backups.truncate(newest + 1);
     }
-    let Backup { path, manifest } = backups.pop().expect("at least one was found");
-    let manifest = manifest.map_err(|error| failure(&error))?;
+    let backup = backups.pop().expect("at least one was found");
+    let path = &backup.path;
+    let manifest = backup.manifest.as_ref().map_err(failure)?;
     if manifest.identity && args.key.is_some() {
         let failure = Failure::new(Exit::Usage, "the backup has the node's key in it");
         return Err(failure.hint(format!("leave --key out, and name this backup: {}", path.display())));
     }
-    let handed = args.erasures.as_deref().map(|path| ErasureSource::open(context, path, &manifest)).transpose()?;
+    let handed = args.erasures.as_deref().map(|path| ErasureSource::open(context, path, manifest)).transpose()?;
     if handed.is_some() && !manifest.identity && args.key.is_none() {
         let failure =
             Failure::new(Exit::Usage, "without its key the node belongs to no cluster, so it cannot apply erasures");
         return Err(failure.hint("add --key FILE"));
     }
-    // Read once to verify, and once to copy.
     let mut bar = BytesBar::new(&context.style);
     let mut done = 0;
-    let total = 2 * manifest.bytes();
-    let restored = restore(&path, &manifest, &args.data_dir, args.key.as_deref(), |bytes| {
+    // A directory is read once to verify it, and once to copy it.
+    let total = manifest.bytes() * if is_in_bucket(path) { 1 } else { 2 };
+    let restored = restore(&backup, manifest, &args.data_dir, key, |bytes| {
         done += bytes;
         bar.at(done, total);
     });
     bar.end();
     let restored = restored.map_err(|error| failure(&error))?;
     handed.as_ref().map_or(Ok(()), |handed| handed.put_into(&args.data_dir))?;
-    print_summary(context, args, &manifest, &restored)?;
+    print_summary(context, args, manifest, &restored)?;
     let Some(why) = &manifest.damage else { return Ok(Exit::Ok) };
     let sound = backups
         .iter()
@@ -88,17 +92,21 @@ pub(crate) fn run(context: &Context, args: &RestoreArgs) -> Result<Exit, Failure
         .hint(hint))
 }
 
+fn read_key(file: &Path) -> Result<SigningKey, Failure> {
+    let unusable = |why: String| Failure::new(Exit::Usage, format!("{}: {why}", file.display()));
+    let text = std::fs::read_to_string(file).map_err(|error| unusable(error.to_string()))?;
+    let seed = Hash::from_hex(text.trim()).ok_or_else(|| unusable("it is not a node's key".to_owned()))?;
+    Ok(SigningKey::from_bytes(&seed.0))
+}
+
 /// Returns the position of the newest backup of the node with this key. With another node's backup, it would start from
 /// a history that it never had.
-fn newest_of_key(backups: &[Backup], key: &Path) -> Result<usize, Failure> {
-    let unusable = |why: String| Failure::new(Exit::Usage, format!("{}: {why}", key.display()));
-    let text = std::fs::read_to_string(key).map_err(|error| unusable(error.to_string()))?;
-    let seed = Hash::from_hex(text.trim()).ok_or_else(|| unusable("it is not a node's key".to_owned()))?;
-    let node = NodeId(SigningKey::from_bytes(&seed.0).verifying_key().to_bytes()).to_string();
+fn newest_of_key(backups: &[Backup], key: &SigningKey, file: &Path) -> Result<usize, Failure> {
+    let node = NodeId(key.verifying_key().to_bytes()).to_string();
     // An unreadable backup may be this node's, so passing over it could silently restore older data.
     let is_foreign = |backup: &Backup| backup.manifest.as_ref().is_ok_and(|manifest| manifest.node != node);
     backups.iter().rposition(|backup| !is_foreign(backup)).ok_or_else(|| {
-        failure(&BackupError::ForeignKey { path: key.to_owned(), node: node.clone() })
+        failure(&BackupError::ForeignKey { path: file.to_owned(), node: node.clone() })
             .hint("`vigil backup list DIR --json` shows the node of each backup")
     })
 }
@@ -130,7 +138,7 @@ fn print_summary(
     for text in manifest.extent.iter().flat_map(|extent| lacks_texts(extent.lacking_events(), extent.archived)) {
         style.note(&style.paint_error(Paint::Yellow, &text));
     }
-    if manifest.has(vigil_runtime::encryption::FILE) {
+    if manifest.has(vigil_runtime::data_dir::KEY_RING_FILE) {
         style.note("it is encrypted: start it with the key that the node had when the backup was made");
     }
     match restored.identity {

@@ -9,6 +9,7 @@ use vigil_crdt::{LogStore, StoreStats};
 use vigil_model::Class;
 use vigil_settings::Settings;
 
+use crate::base::data_dir::LOG_DIR;
 use crate::base::shared::Shared;
 
 pub(crate) fn measure(
@@ -24,7 +25,7 @@ pub(crate) fn measure(
         written_bytes: number("/proc/self/io", "write_bytes:").unwrap_or(0),
         open_files: files(Path::new("/dev/fd")),
         open_files_limit: crate::base::os::open_files::limit(),
-        store_files: files(&settings.data_dir.join("log")),
+        store_files: files(&settings.data_dir.join(LOG_DIR)),
         store_bytes: stats.disk_bytes,
         unmerged_blocks: store.last_local_seq().saturating_sub(shared.merged.load(Ordering::Relaxed)),
         control_records: store.record_counts()[usize::from(Class::Control.number())],

@@ -9,17 +9,12 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use vigil_model::cipher::Cipher;
 
+use crate::base::data_dir::{SUBSCRIPTIONS_BUNDLE_FILE, SUBSCRIPTIONS_DIR};
 use crate::base::encryption::Notes;
 use crate::base::error::RunError;
 use crate::base::os::files::{sync_dir, write_private};
 
-/// In the data directory.
-const DIR: &str = "subscriptions";
 const EXTENSION: &str = ".json";
-/// All files as one, in a backup and in a restored data directory until its first start.
-pub(crate) const BUNDLE_FILE: &str = "subscriptions.bundle";
-/// The bundle, while a backup is being made.
-pub(crate) const BUNDLE_DRAFT: &str = "subscriptions.tmp";
 
 /// A file that cannot be read.
 #[derive(Debug)]
@@ -30,7 +25,7 @@ pub(crate) struct Files(Notes);
 impl Files {
     pub(crate) fn open(data_dir: &Path, cipher: Option<Arc<dyn Cipher>>) -> Result<Files, RunError> {
         unbundle(data_dir)?;
-        Ok(Files(Notes::new(data_dir.join(DIR), cipher)))
+        Ok(Files(Notes::new(data_dir.join(SUBSCRIPTIONS_DIR), cipher)))
     }
 
     pub(crate) fn keys(&self) -> Result<Vec<String>, RunError> {
@@ -62,27 +57,13 @@ impl Files {
     }
 }
 
-/// Writes [`BUNDLE_DRAFT`], unless there are no positions. Encrypted ones stay so.
-pub(crate) fn bundle(data_dir: &Path) -> Result<(), RunError> {
-    let dir = data_dir.join(DIR);
-    let mut texts = BTreeMap::new();
-    for key in keys(&dir)? {
-        let path = path(&dir, &key);
-        let bytes = if_present(fs::read(&path)).map_err(|error| RunError::file("read", &path, error))?;
-        texts.extend(bytes.map(|bytes| (key, String::from_utf8_lossy(&bytes).into_owned())));
-    }
-    if texts.is_empty() {
-        return Ok(());
-    }
-    write_private(&data_dir.join(BUNDLE_DRAFT), &serde_json::to_string(&texts).expect("texts have a JSON form"))
-}
-
+/// Unpacks the positions of a backup that was made by release 0.2.
 fn unbundle(data_dir: &Path) -> Result<(), RunError> {
-    let bundle = data_dir.join(BUNDLE_FILE);
+    let bundle = data_dir.join(SUBSCRIPTIONS_BUNDLE_FILE);
     let unreadable = |error: io::Error| RunError::file("read", &bundle, error);
     let Some(bytes) = if_present(fs::read(&bundle)).map_err(unreadable)? else { return Ok(()) };
     let texts: BTreeMap<String, String> = serde_json::from_slice(&bytes).map_err(|error| unreadable(error.into()))?;
-    let dir = data_dir.join(DIR);
+    let dir = data_dir.join(SUBSCRIPTIONS_DIR);
     create_dir(&dir)?;
     for (key, text) in texts {
         if key.contains('/') {

@@ -12,6 +12,7 @@ use vigil_model::EventId;
 
 use crate::base::clock::Instant;
 use crate::base::health::Health;
+use crate::base::incarnations::Incarnations;
 use crate::base::os::disk_usage::DiskUsage;
 use crate::base::restore_marker::Restored;
 use crate::base::worker::{Latch, Signal, Workers};
@@ -62,6 +63,7 @@ pub(crate) struct Shared {
     pub(crate) startup_barrier: Latch,
     /// Whether the node was restored and has not synced with a member since.
     pub(crate) restored: Restored,
+    pub(crate) incarnations: Incarnations,
     /// What a rebuild has not got back.
     pub(crate) rebuild_gaps: crate::base::rebuild_gaps::RebuildGaps,
     /// The process restarts, because the node has changed clusters or for a rebuild.
@@ -123,6 +125,7 @@ impl Shared {
             last_refusal: Mutex::default(),
             startup_barrier: Latch::default(),
             restored: Restored::default(),
+            incarnations: Incarnations::default(),
             rebuild_gaps: Default::default(),
             moved: AtomicBool::new(false),
             restart: Notify::new(),

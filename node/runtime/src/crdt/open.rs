@@ -14,7 +14,7 @@ use vigil_model::cipher::Cipher;
 use vigil_settings::Settings;
 
 use crate::base::cluster::identity::Identity;
-use crate::base::data_dir::make_private_dir;
+use crate::base::data_dir::{INDEX_DIR, LOG_DIR, make_private_dir};
 use crate::base::encryption::{BodyEncryptor, unlock};
 use crate::base::error::RunError;
 use crate::base::os::{file_modes, open_files};
@@ -61,7 +61,7 @@ pub(crate) fn open(settings: &Settings) -> Result<Opened, RunError> {
     make_private_dir(dir)?;
     let cipher = unlocked.as_ref().map(|unlocked| unlocked.cipher.clone());
     let store =
-        Arc::new(RocksStore::open(dir.join("log"), &Options { cipher: cipher.clone(), ..store_options(settings) })?);
+        Arc::new(RocksStore::open(dir.join(LOG_DIR), &Options { cipher: cipher.clone(), ..store_options(settings) })?);
     let damage_reports = watch_damage(&store);
     #[cfg(unix)]
     file_modes::tighten_cold_storage(&settings.cold_storage.location.to);
@@ -90,7 +90,7 @@ pub(crate) fn open(settings: &Settings) -> Result<Opened, RunError> {
         stale: marks.left()?,
         cipher: cipher.clone(),
     };
-    let partitions = Partitions::open(&dir.join("index"), &options)?;
+    let partitions = Partitions::open(&dir.join(INDEX_DIR), &options)?;
     marks.clear()?;
     // An earlier release leaves these behind.
     let _ = (std::fs::remove_dir_all(dir.join("index.old")), std::fs::remove_file(dir.join("index.dropped")));

@@ -11,10 +11,10 @@ use vigil_model::{ClusterId, RequestId, Timestamp};
 use vigil_node::Node;
 
 use super::service::ErasureSubsystem;
+use crate::base::data_dir::ERASURES_FILE;
 use crate::base::error::RunError;
 use crate::base::wait::Attempts;
 use crate::base::writing::message::{CoreMessage, send_to_core};
-use crate::crdt::backup::directory::ERASURES_FILE;
 use crate::crdt::backup::import::Importer;
 
 /// Size of the read buffer.

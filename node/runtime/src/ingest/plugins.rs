@@ -10,6 +10,7 @@ use vigil_respond::MemberProblem;
 use vigil_settings::Settings;
 
 use crate::base::cluster::members::Members;
+use crate::base::data_dir::PLUGINS_DIR;
 use crate::base::error::RunError;
 use crate::base::health::Problem;
 use crate::base::shared::Shared;
@@ -28,7 +29,7 @@ pub(crate) fn storage(settings: &Settings, members: Arc<Members>) -> Storage {
         control.may_quarantine(&members.me()) || control.active_members().all(|member| *member == members.me())
     };
     Storage {
-        directory: settings.data_dir.join("plugins"),
+        directory: settings.data_dir.join(PLUGINS_DIR),
         is_encrypted: settings.storage.keys.key.is_some(),
         is_declared: Arc::new(is_declared),
     }

@@ -147,6 +147,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
             scraping: node.live.scraping.clone(),
             forwarding: node.live.forwarding.clone(),
             host: inputs::HostInput::new(&node.foundation, node.live.series.clone(), &backend, &node.input_state),
+            stored_lines: inputs::StoredLines::start(&node.foundation, &node.tasks),
             backend: &backend,
             server: &server,
             tls,

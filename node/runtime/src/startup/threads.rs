@@ -23,7 +23,9 @@ use crate::base::clock;
 use crate::base::cluster::identity::Identity;
 use crate::base::cluster::last_contact::LastContacts;
 use crate::base::cluster::members::Members;
+use crate::base::data_dir::INDEX_DIR;
 use crate::base::error::RunError;
+use crate::base::incarnations::Incarnations;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Tasks};
 use crate::base::task::spawn;
@@ -126,7 +128,9 @@ pub(crate) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     let machine = machine_identity(&identity);
     let interest = interest(&settings.peers, &identity, &membership);
     let node = Node::recover(config(&settings, interest.clone()), &recovered, control, machine, clock::now());
-    let shared = Arc::new(Shared::new(node.status(), recovered.local_seq));
+    let mut shared = Shared::new(node.status(), recovered.local_seq);
+    shared.incarnations = Incarnations::begin(&settings.data_dir, recovered.local_seq);
+    let shared = Arc::new(shared);
     shared.restored.open(&settings.data_dir);
     shared.rebuild_gaps.set_has_remains(crate::crdt::rebuild::has_remains(&settings.data_dir));
     let peering = Peering::new(&identity, &store, &core_in, &network);
@@ -149,7 +153,7 @@ pub(crate) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         rewrite_failed: std::collections::BTreeMap::new(),
         has_retired: false,
         is_rebuilding: false,
-        dir: settings.data_dir.join("index"),
+        dir: settings.data_dir.join(INDEX_DIR),
         writer_bytes: settings.index.memory as usize,
         cipher: cipher.clone(),
         store: store.clone(),

@@ -2105,14 +2105,26 @@ export type HostStatus = {
 export type Imported = {
   /** Number of blocks in the archive. */
   blocks: number;
+  /** Log events and spans that were not imported because retention has deleted them, although the present rules would keep them. `recover=true` stores them again. */
+  deleted_events: number;
+  /** Blocks of metrics that retention has deleted, although the present rules would keep them. They cannot be recovered. */
+  deleted_metric_blocks: number;
+  /** Deleted events that were left out because they are too old for the present rules too. */
+  expired_events: number;
   /** Why other such objects, for which the archive has events, were not rewritten. */
   failed_repairs: string[];
   /** Number of those blocks that added new data. */
   new_blocks: number;
   /** Number of events of all classes in the new blocks. */
   new_events: number;
+  /** Deleted events that were left out because an earlier import has stored them again. */
+  recovered_before: number;
+  /** Deleted events that this import has stored again, as new events. */
+  recovered_events: number;
   /** Number of damaged or missing cold storage objects that were rewritten from the imported events. */
   repaired_objects: number;
+  /** Deleted events that were left out because a member that cannot be asked may still hold them. */
+  undecided_events: number;
 };
 
 /** The current state of an incident. */

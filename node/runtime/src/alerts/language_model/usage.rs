@@ -6,9 +6,8 @@ use std::path::{Path, PathBuf};
 use parking_lot::Mutex;
 use vigil_assistant::{DailyUsage, ModelError};
 
+use crate::base::data_dir::ASSISTANT_USAGE_FILE;
 use crate::base::os::files::write_private;
-
-const FILE: &str = "assistant-usage.json";
 
 pub(super) struct Usage {
     file: PathBuf,
@@ -18,11 +17,11 @@ pub(super) struct Usage {
 
 impl Usage {
     pub(super) fn load(data_dir: &Path, budget: u64) -> Usage {
-        let file = data_dir.join(FILE);
+        let file = data_dir.join(ASSISTANT_USAGE_FILE);
         let stored = std::fs::read(&file).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?));
         let current = stored.unwrap_or_else(|error| {
             if error.kind() != io::ErrorKind::NotFound {
-                tracing::warn!(%error, "cannot read {FILE}; today's tokens are counted from zero");
+                tracing::warn!(%error, "cannot read {ASSISTANT_USAGE_FILE}; today's tokens are counted from zero");
             }
             DailyUsage::default()
         });

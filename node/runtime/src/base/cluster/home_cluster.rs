@@ -10,11 +10,9 @@ use serde::{Deserialize, Serialize};
 use vigil_crdt::control::Control;
 use vigil_model::{ClusterId, NodeId};
 
+use crate::base::data_dir::HOME_FILE;
 use crate::base::error::RunError;
 use crate::base::os::files::write_private;
-
-/// File name within the data directory.
-pub(crate) const FILE: &str = "cluster.json";
 
 /// A member to contact before the log lists any.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,7 +65,7 @@ impl Home {
 
     /// Reads the file in `dir`; without one, `node` is a founder.
     pub(crate) fn load(dir: &Path, node: NodeId) -> Result<Home, RunError> {
-        let path = dir.join(FILE);
+        let path = dir.join(HOME_FILE);
         match fs::read_to_string(&path) {
             Ok(text) => parse(&text).ok_or(RunError::Home(path)),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Home::founded(node)),
@@ -86,7 +84,7 @@ impl Home {
             edge: self.edge,
         };
         let text = serde_json::to_string_pretty(&written).expect("plain data");
-        write_private(&dir.join(FILE), &format!("{text}\n"))
+        write_private(&dir.join(HOME_FILE), &format!("{text}\n"))
     }
 }
 

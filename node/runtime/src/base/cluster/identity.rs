@@ -7,16 +7,14 @@ use ed25519_dalek::SigningKey;
 use vigil_model::{Epoch, Hash, LogId, NodeId};
 
 use super::home_cluster::Home;
+use crate::base::data_dir::{HOME_FILE, KEY_FILE, NAME_FILE};
 use crate::base::error::RunError;
 use crate::base::os::files::write_private;
 
-const KEY_FILE: &str = "node.key";
 /// Part of the names of the files that a node sets aside when it leaves its cluster.
 const LEFT_MARK: &str = ".left-";
 /// The same for a removed member that is to join again.
 const REMOVED_MARK: &str = ".removed-";
-/// File that stores the name.
-pub(crate) const NAME_FILE: &str = "node.name";
 
 /// The node's key and names, with a fresh epoch for this process.
 pub(crate) struct Identity {
@@ -73,7 +71,7 @@ pub(crate) fn retire_removed_identity(dir: &Path) -> Result<(), RunError> {
 
 fn set_identity_aside(dir: &Path, mark: &str) -> Result<(), RunError> {
     let stamp = crate::base::clock::now().millis();
-    for file in [KEY_FILE, super::home_cluster::FILE] {
+    for file in [KEY_FILE, HOME_FILE] {
         let path = dir.join(file);
         match fs::rename(&path, dir.join(format!("{file}{mark}{stamp}"))) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {

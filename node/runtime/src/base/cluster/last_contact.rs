@@ -11,12 +11,11 @@ use vigil_model::{NodeId, Timestamp};
 use super::peer_snapshot::PeersSnapshot;
 use super::peer_status::PeerRows;
 use crate::base::clock::Instant;
+use crate::base::data_dir::LAST_CONTACT_FILE;
 use crate::base::os::files::write_private;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Next, Outcome, Plan, Worker};
 
-/// In the data directory: for each member, a line with its key and the time in Unix milliseconds.
-const FILE: &str = "last-contact";
 /// How often to look for peers that have come or gone.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// How often the file is written while the same peers stay connected. A crash loses at most this much.
@@ -35,7 +34,7 @@ struct Saved {
 impl LastContacts {
     /// Reads the file of a data directory. An unreadable line counts as no contact.
     pub(crate) fn open(dir: &Path) -> LastContacts {
-        let path = dir.join(FILE);
+        let path = dir.join(LAST_CONTACT_FILE);
         let text = std::fs::read_to_string(&path).unwrap_or_default();
         let times = text.lines().filter_map(parse_line).collect();
         LastContacts(Mutex::new(Saved { path, times }))

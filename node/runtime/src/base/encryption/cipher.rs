@@ -50,6 +50,21 @@ pub(super) fn fresh_note(number: u32) -> Note {
     note
 }
 
+/// Encrypts a small file with a secret that is in no key ring.
+pub(crate) fn encrypt_with(secret: &Secret, name: &str, plain: &[u8]) -> Vec<u8> {
+    let note = fresh_note(0);
+    let mut encrypted = note.to_vec();
+    OneKey::of(secret, &note).encrypt(0, name.as_bytes(), plain, &mut encrypted);
+    encrypted
+}
+
+/// Reverses [`encrypt_with`]. Returns `None` for another secret or name.
+pub(crate) fn decrypt_with(secret: &Secret, name: &str, encrypted: &[u8]) -> Option<Vec<u8>> {
+    let (note, piece) = encrypted.split_first_chunk()?;
+    let mut plain = Vec::new();
+    OneKey::of(secret, note).decrypt(0, name.as_bytes(), piece, &mut plain).then_some(plain)
+}
+
 /// See [`Key`].
 pub(crate) struct OneKey(LessSafeKey);
 

@@ -1,7 +1,7 @@
 //! Encryption at rest: a data directory can only be read with its master key.
 //!
 //! The master key is supplied in a file or an environment variable and is never written. It wraps the random data keys,
-//! one each for every class of bodies, the index and notes, which are stored wrapped in [`ring::FILE`]. Every
+//! one each for every class of bodies, the index and notes, which are stored wrapped in [`KEY_RING_FILE`]. Every
 //! write-once item has its own key, derived from a data key ([`cipher`]). See `docs/internals/formats/encryption.md`.
 //!
 //! An attacker who can write to the disk can restore an older row or insert a plaintext body. Roots and signatures
@@ -24,15 +24,15 @@ use vigil_crdt_rocksdb::is_encrypted;
 use vigil_model::cipher::Cipher;
 use vigil_settings::KeyFiles;
 
-use crate::base::data_dir::{LOG_DIR, is_in_use};
+use crate::base::data_dir::{KEY_RING_FILE, LOG_DIR, is_in_use};
 use crate::base::error::RunError;
 
-pub(crate) use cipher::OneKey;
+pub(crate) use cipher::{OneKey, decrypt_with, encrypt_with};
 pub use error::EncryptionError;
 pub use master::MasterKey;
 pub(crate) use migration::BodyEncryptor;
 pub(crate) use notes::Notes;
-pub use ring::{FILE, KeyRing};
+pub use ring::KeyRing;
 pub(crate) use subsystem::Encryption;
 
 /// The keys of an encrypted data directory.
@@ -90,7 +90,7 @@ fn whole(dir: &Path, master: &MasterKey, mut ring: KeyRing) -> Result<KeyRing, R
 fn begin(dir: &Path, master: &MasterKey) -> Result<KeyRing, RunError> {
     let log = dir.join(LOG_DIR);
     if is_encrypted(&log) {
-        return Err(EncryptionError::Lost(dir.join(FILE)).into());
+        return Err(EncryptionError::Lost(dir.join(KEY_RING_FILE)).into());
     }
     if is_in_use(&log) {
         return Err(vigil_crdt::StoreError::InUse(log.display().to_string()).into());

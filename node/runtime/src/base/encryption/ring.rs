@@ -11,11 +11,10 @@ use vigil_model::cipher::{Cipher, EncryptionDomain, Key, NOTE_BYTES};
 use super::cipher::{DataKeys, OneKey, Secret, fresh_note};
 use super::{EncryptionError, MasterKey};
 use crate::base::cluster::identity::random;
+use crate::base::data_dir::KEY_RING_FILE;
 use crate::base::error::RunError;
 use crate::base::os::files::write_private;
 
-/// Name of the key file in a data directory and in a backup.
-pub const FILE: &str = "encryption.json";
 const FORMAT: u32 = 1;
 
 /// Data keys, unwrapped.
@@ -48,7 +47,7 @@ struct WrittenKey {
 /// Returns whether a directory is encrypted.
 pub(super) fn exists(dir: &Path) -> bool {
     // An inaccessible file may exist; reading it reports the error.
-    dir.join(FILE).try_exists().unwrap_or(true)
+    dir.join(KEY_RING_FILE).try_exists().unwrap_or(true)
 }
 
 /// Records that no plaintext body remains.
@@ -83,7 +82,7 @@ impl KeyRing {
             let given = master.fingerprint();
             return Err(EncryptionError::Wrong { dir: dir.to_owned(), needed, given }.into());
         }
-        let damaged = || EncryptionError::Ring(dir.join(FILE), "a key cannot be unwrapped".to_owned());
+        let damaged = || EncryptionError::Ring(dir.join(KEY_RING_FILE), "a key cannot be unwrapped".to_owned());
         let keys: Option<BTreeMap<_, _>> = written.keys.iter().map(|key| key.unwrap(master)).collect();
         Ok(KeyRing { keys: keys.ok_or_else(damaged)?, plain_left: written.plain_left })
     }
@@ -127,7 +126,7 @@ impl WrittenKey {
 }
 
 fn read(dir: &Path) -> Result<Written, RunError> {
-    let path = dir.join(FILE);
+    let path = dir.join(KEY_RING_FILE);
     let text = std::fs::read_to_string(&path).map_err(|error| RunError::file("read", &path, error))?;
     let unlike = |why: String| EncryptionError::Ring(path.clone(), why);
     let written: Written = serde_json::from_str(&text).map_err(|error| unlike(error.to_string()))?;
@@ -139,5 +138,5 @@ fn read(dir: &Path) -> Result<Written, RunError> {
 
 fn write(dir: &Path, written: &Written) -> Result<(), RunError> {
     let text = serde_json::to_string_pretty(written).expect("plain data");
-    write_private(&dir.join(FILE), &format!("{text}\n"))
+    write_private(&dir.join(KEY_RING_FILE), &format!("{text}\n"))
 }

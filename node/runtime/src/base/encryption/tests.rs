@@ -50,11 +50,11 @@ fn a_value_decrypts_only_in_its_own_place() {
 fn only_the_right_key_opens_a_directory() {
     let dir = tempfile::tempdir().expect("a place for tests");
     KeyRing::fresh(true).expect("randomness").save(dir.path(), &key(1)).expect("writable");
-    let before = fs::read(dir.path().join(FILE)).expect("there");
+    let before = fs::read(dir.path().join(KEY_RING_FILE)).expect("there");
     assert!(open(dir.path(), &key(1), None).expect("the right key").plain_left);
     let message = why(open(dir.path(), &key(2), Some(&key(3))));
     assert!(message.contains(&key(1).fingerprint()) && message.contains(&key(2).fingerprint()), "{message}");
-    assert_eq!(fs::read(dir.path().join(FILE)).expect("there"), before, "nothing is touched");
+    assert_eq!(fs::read(dir.path().join(KEY_RING_FILE)).expect("there"), before, "nothing is touched");
 }
 
 #[test]

@@ -8,21 +8,16 @@ use std::path::{Path, PathBuf};
 use vigil_crdt_object_store::MARK;
 use vigil_model::NodeId;
 
+use crate::base::data_dir::is_registered;
+
 const OTHERS: u32 = 0o077;
 const STICKY: u32 = 0o1000;
-
-/// Names of the node's entries in its data directory, each up to its first dot.
-#[rustfmt::skip]
-const DATA_NAMES: [&str; 20] = [
-    "archive", "backup", "cluster", "encryption", "erasures", "index", "invites", "log", "node", "positions", "privacy",
-    "receipts", "restored", "retention", "scrub", "silences", "tls", "briefing", "sign-ins", "models",
-];
 
 /// Tightens the permissions of a data directory.
 pub(crate) fn tighten_data(dir: &Path) {
     // If no node has run here, files with these names are not ours.
     let is_used = ["log/FORMAT", "node.key"].iter().any(|own| dir.join(own).try_exists().unwrap_or_default());
-    tighten(dir, |name| is_used && DATA_NAMES.contains(&name.split('.').next().unwrap_or(name)));
+    tighten(dir, |name| is_used && is_registered(name));
 }
 
 /// Tightens the permissions of cold storage if it is a directory. Runs in the background: a hanging network mount must

@@ -7,7 +7,7 @@ use std::io;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
-const PREFIX: &str = "reload-request-";
+use crate::base::data_dir::RELOAD_REQUEST_PREFIX;
 
 /// How a reload of the settings has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,7 +37,7 @@ pub struct ReloadRequest(PathBuf);
 impl ReloadRequest {
     /// Places a request under a number that no other caller uses.
     pub fn place(data_dir: &Path, number: u32) -> io::Result<ReloadRequest> {
-        let request = ReloadRequest(data_dir.join(format!("{PREFIX}{number}")));
+        let request = ReloadRequest(data_dir.join(format!("{RELOAD_REQUEST_PREFIX}{number}")));
         // A caller that was killed may have had the same number.
         request.remove();
         File::options().write(true).create_new(true).mode(vigil_os::PRIVATE).open(&request.0)?;
@@ -47,7 +47,7 @@ impl ReloadRequest {
     /// Returns the unanswered requests. Call it before reading the settings: a later one may be about later settings.
     pub(crate) fn waiting_in(data_dir: &Path) -> Vec<ReloadRequest> {
         let entries = std::fs::read_dir(data_dir).into_iter().flatten().flatten();
-        let requests = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(PREFIX));
+        let requests = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(RELOAD_REQUEST_PREFIX));
         requests.map(|entry| entry.path()).filter(|path| path.extension().is_none()).map(ReloadRequest).collect()
     }
 

@@ -7,3 +7,4 @@ pub(crate) mod message;
 pub(crate) mod offers;
 pub(crate) mod prepared;
 pub(crate) mod receipts;
+pub(crate) mod selection;

@@ -11,7 +11,7 @@ use vigil_backend::{BackupRequest, BackupSet, BackupSetTask};
 use vigil_model::NodeId;
 
 use super::create::BackupRun;
-use super::directory::{Contribution, Manifest, Verifier, judge_set, list, note_verified};
+use super::directory::{Contribution, Manifest, Verifier, judge_set};
 use super::service::BackupService;
 use crate::base::calls::{CallError, Kind};
 use crate::base::task::blocking;
@@ -110,28 +110,29 @@ impl BackupService {
         };
         let manifest = match done.warning {
             Some(warning) => Err(warning),
-            None => Manifest::load(done.path.as_ref()).map_err(|error| error.to_string()),
+            None => self.stores.open(done.path.as_ref()).and_then(|it| it.manifest).map_err(|error| error.to_string()),
         };
         Report { path: Some(done.path), manifest }
     }
 
     fn verify_newest_in(&self, directory: &Path) -> Report {
-        let backups = match list(directory) {
+        let backups = match self.stores.list(directory) {
             Ok(backups) => backups,
             Err(error) => return Report::none(error),
         };
         // Members may share a directory.
         let me = self.members.me().to_string();
-        let readable = backups.into_iter().filter_map(|backup| Some((backup.path, backup.manifest.ok()?)));
-        let Some((path, manifest)) = readable.rev().find(|(_, manifest)| manifest.node == me) else {
+        let readable = backups.iter().filter_map(|backup| Some((backup, backup.manifest.as_ref().ok()?)));
+        let Some((backup, manifest)) = readable.rev().find(|(_, manifest)| manifest.node == me) else {
             return Report::none(format!("it has no backup in {}", directory.display()));
         };
-        let verdict = match Verifier::default().verify(&path, &manifest, |_| ()) {
+        let path = &backup.path;
+        let verdict = match Verifier::default().verify(backup, manifest, |_| ()) {
             Ok(damaged) => {
-                if let Err(error) = note_verified(&path, &damaged) {
+                if let Err(error) = backup.note_verified(&damaged) {
                     tracing::warn!(%error, path = %path.display(), "cannot record the result of verifying a backup");
                 }
-                damaged.first().map_or(Ok(manifest), |damage| Err(format!("its backup is damaged, {damage}")))
+                damaged.first().map_or(Ok(manifest.clone()), |damage| Err(format!("its backup is damaged, {damage}")))
             }
             Err(error) => Err(error.to_string()),
         };

@@ -18,19 +18,17 @@ use super::lacks::Holdings;
 use super::prune::{Pruned, prune};
 use super::service::BackupService;
 use super::{erased, redundancy};
-use crate::base::cluster::identity::NAME_FILE;
-use crate::base::data_dir::{CHECKPOINT_DIR, LOG_DIR, MODELS_DIR};
-use crate::base::positions::{BUNDLE_DRAFT, BUNDLE_FILE, bundle};
-use crate::base::{clock, encryption};
+use crate::base::clock;
+use crate::base::data_dir::{CHECKPOINT_DIR, LOG_DIR};
 use crate::crdt::backup::directory::{
-    BackupError, Extent, Extra, HOME_FILE, Job, KEY_FILE, LogEnd, Manifest, Progress, Written,
+    BackupError, Extent, Job, LogEnd, Manifest, Progress, Written, is_in_bucket, stage_state,
 };
 
-/// Removes the checkpoint and the bundle of subscriptions, including those left by an interrupted process.
+/// Removes the staged backup, including one that an interrupted process has left.
 pub(crate) fn clean(data_dir: &Path) {
-    let removals =
-        [std::fs::remove_dir_all(data_dir.join(CHECKPOINT_DIR)), std::fs::remove_file(data_dir.join(BUNDLE_DRAFT))];
-    for error in removals.into_iter().filter_map(Result::err).filter(|error| error.kind() != ErrorKind::NotFound) {
+    if let Err(error) = std::fs::remove_dir_all(data_dir.join(CHECKPOINT_DIR))
+        && error.kind() != ErrorKind::NotFound
+    {
         tracing::warn!(%error, "cannot remove the leftovers of an interrupted backup from the data directory");
     }
 }
@@ -103,7 +101,7 @@ impl BackupRun<'_> {
     /// Creates the backup and prunes surplus older ones.
     pub(crate) fn run(&self, request: &BackupRequest) -> Result<BackupDone, ClusterFailure> {
         let began = Instant::now();
-        let dest = self.dest(&request.path)?;
+        let dest = self.dest(&request.path, request.with_identity)?;
         if request.keep == Some(0) {
             return Err(fail(FailureKind::Invalid, "bad_keep", "at least one backup is kept", "use --keep 1 or more"));
         }
@@ -151,8 +149,12 @@ impl BackupRun<'_> {
         // Built before the checkpoint, so the checkpoint contains at least what the manifest lists.
         let mut holdings = Holdings::before_checkpoint(self.service);
         let mut manifest = self.manifest(identity, &holdings.before);
-        let checkpoint = self.service.data_dir.join(CHECKPOINT_DIR);
-        clean(&self.service.data_dir);
+        let BackupService { data_dir, stores, .. } = self.service;
+        let key = &self.service.identity.key;
+        let stage = &data_dir.join(CHECKPOINT_DIR);
+        clean(data_dir);
+        stage_state(data_dir, stage, key, identity).map_err(|error| failed(&error))?;
+        let checkpoint = stage.join(LOG_DIR);
         self.service.store.checkpoint(&checkpoint).map_err(|error| match error {
             CommitError::Full(_) => {
                 fail(FailureKind::NoSpace, "no_space", &error.to_string(), "free some space, then try again")
@@ -168,16 +170,11 @@ impl BackupRun<'_> {
         manifest.extent = Some(holdings.extent(self.service));
         let reported = Some(self.service.shared.damage.lock().clone()).filter(|damage| !damage.is_empty());
         let in_files = vigil_crdt_rocksdb::verify_checksums(&checkpoint).err();
-        let in_files = in_files.map(|error| error.to_string().replace(CHECKPOINT_DIR, LOG_DIR));
+        let in_files = in_files.map(|error| error.to_string().replace(&format!("{CHECKPOINT_DIR}/"), ""));
         in_files.iter().for_each(|why| self.service.store.note_file_damage(why));
         manifest.damage = in_files.or(reported);
-        bundle(&self.service.data_dir)
-            .map_err(|error| fail(FailureKind::Internal, "backup_failed", &error.to_string(), "see: vigil doctor"))?;
-        let extras = self.extras(identity);
-        let previous = redundancy::noted_backup(&self.service.data_dir);
-        let models = &self.service.data_dir.join(MODELS_DIR);
-        let key = &self.service.identity.key;
-        let job = Job { log: &checkpoint, models, extras, dest, previous, began, manifest, key };
+        let previous = redundancy::noted_backup(data_dir);
+        let job = Job { stage, stores, dest, previous, began, manifest, key };
         job.write(progress).map_err(|error| failed(&error))
     }
 
@@ -197,22 +194,27 @@ impl BackupRun<'_> {
         }
     }
 
-    /// Lists the files to back up besides the log. Secrets are included only on request.
-    fn extras(&self, identity: bool) -> Vec<Extra> {
-        let mut names = vec![NAME_FILE, HOME_FILE, encryption::FILE, vigil_settings::DEFAULTS_FILE];
-        if identity {
-            names.extend([KEY_FILE, vigil_api::GENERATED_KEY, vigil_api::GENERATED_CERTIFICATE]);
-        }
-        let files = names.into_iter().map(|name| (name, name)).chain([(BUNDLE_DRAFT, BUNDLE_FILE)]);
-        files.map(|(from, name)| Extra { from: self.service.data_dir.join(from), name }).collect()
-    }
-
-    /// Validates the destination directory and returns its path.
-    fn dest(&self, text: &str) -> Result<PathBuf, ClusterFailure> {
+    /// Validates the destination and returns its path.
+    fn dest(&self, text: &str, with_identity: bool) -> Result<PathBuf, ClusterFailure> {
         let wrong = |message: String| {
-            fail(FailureKind::Invalid, "bad_path", &message, "name a directory of the node's machine")
+            fail(FailureKind::Invalid, "bad_path", &message, "name a directory of the node's machine, or a bucket")
         };
         let path = Path::new(text);
+        let bucket = path.components().as_path();
+        if is_in_bucket(bucket) {
+            // A request must not send the key to a place that the node's own file does not name.
+            if with_identity && self.service.schedule.as_ref().is_none_or(|schedule| !bucket.starts_with(&schedule.to))
+            {
+                let message = "the node's key goes only to the bucket that backup.to names";
+                return Err(fail(
+                    FailureKind::Invalid,
+                    "bad_path",
+                    message,
+                    "leave out --with-identity, and copy node.key",
+                ));
+            }
+            return Ok(bucket.to_owned());
+        }
         if !path.is_absolute() || path.components().any(|part| part == Component::ParentDir) {
             return Err(wrong(format!("`{text}` is not an absolute path without `..`")));
         }

@@ -13,18 +13,16 @@ use tokio::sync::Notify;
 use vigil_crdt::control::{Control, Erasures, Op, RemainsReport};
 use vigil_model::{NodeId, RequestId, Timestamp};
 
-use super::directory::{Backup, Manifest, Stamp, list};
+use super::directory::{Backup, Manifest, Stamp, Stores, is_in_bucket};
 use super::redundancy::noted_backup;
 use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
-use crate::base::data_dir::RESCUED_PREFIX;
+use crate::base::data_dir::{BACKUP_PLACES_FILE, RESCUED_PREFIX};
 use crate::base::os::files::write_private;
 use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Worker};
 use crate::base::writing::admin::Admin;
 
-/// File in the data directory with one line for each directory of backups: the path of the newest one there.
-const PLACES_FILE: &str = "backup.places";
 /// How often to look whether somebody has deleted what a receipt names.
 const LOOK_EVERY: Duration = Duration::from_secs(60);
 
@@ -35,13 +33,13 @@ pub(super) fn note_place(data_dir: &Path, backup: &Path) {
     // The most recent come first, because a report is cut at its end.
     places.insert(0, backup.to_owned());
     let lines: Vec<String> = places.iter().map(|path| format!("{}\n", path.display())).collect();
-    if let Err(error) = write_private(&data_dir.join(PLACES_FILE), &lines.concat()) {
+    if let Err(error) = write_private(&data_dir.join(BACKUP_PLACES_FILE), &lines.concat()) {
         tracing::warn!(%error, "cannot record the location of the backup: the receipts of erasures may not name it");
     }
 }
 
 fn places(data_dir: &Path) -> Vec<PathBuf> {
-    match std::fs::read_to_string(data_dir.join(PLACES_FILE)) {
+    match std::fs::read_to_string(data_dir.join(BACKUP_PLACES_FILE)) {
         Ok(text) => text.lines().filter(|line| !line.is_empty()).map(PathBuf::from).collect(),
         // A restore and earlier releases record only one backup.
         Err(_) => noted_backup(data_dir).into_iter().collect(),
@@ -57,14 +55,14 @@ enum Place {
 }
 
 impl Place {
-    fn of_backup(newest: PathBuf, control: &Control, me: NodeId) -> Place {
-        let mut backups = newest.parent().and_then(|dir| list(dir).ok()).unwrap_or_default();
+    fn of_backup(stores: &Stores, newest: PathBuf, control: &Control, me: NodeId) -> Place {
+        let mut backups = newest.parent().and_then(|dir| stores.list(dir).ok()).unwrap_or_default();
         let is_foreign = |it: &Manifest| it.node != me.to_string() && it.cluster != control.cluster().to_string();
         backups.retain(|backup| backup.path == newest || !backup.manifest.as_ref().is_ok_and(is_foreign));
         if backups.is_empty() {
             return Place::Unread(newest);
         }
-        let with_finished = |Backup { path, manifest }| {
+        let with_finished = |Backup { path, manifest, .. }| {
             let known = manifest.map(|manifest| manifest.erasures).unwrap_or_default();
             (path, known.into_iter().filter(|it| it.done).map(|it| (it.request, it.events)).collect())
         };
@@ -119,7 +117,7 @@ fn known_backups(data_dir: &Path, control: &Control, me: NodeId) -> Vec<PathBuf>
     let named: BTreeSet<&String> =
         control.erasures().requests().flat_map(|(id, _)| reported(control, id, me)).collect();
     for path in named.into_iter().map(Path::new).filter(|path| !path.starts_with(data_dir)) {
-        if known.iter().all(|other| other.parent() != path.parent()) && path.is_dir() {
+        if known.iter().all(|other| other.parent() != path.parent()) && (path.is_dir() || is_in_bucket(path)) {
             known.push(path.to_owned());
         }
     }
@@ -154,11 +152,12 @@ fn fitted(paths: impl Iterator<Item = String>) -> Vec<String> {
 }
 
 /// Returns the records that bring this node's reports up to date. This call blocks.
-fn due_reports(data_dir: &Path, control: &Control, me: NodeId) -> Vec<Op> {
+fn due_reports(data_dir: &Path, stores: &Stores, control: &Control, me: NodeId) -> Vec<Op> {
     if !control.active(&me) || control.erasures().requests().next().is_none() {
         return Vec::new();
     }
-    let backups = known_backups(data_dir, control, me).into_iter().map(|newest| Place::of_backup(newest, control, me));
+    let backups =
+        known_backups(data_dir, control, me).into_iter().map(|newest| Place::of_backup(stores, newest, control, me));
     let all: Vec<Place> = backups.chain(rescued(data_dir).into_iter().map(Place::Unread)).collect();
     // These have no receipt of their own.
     let closing = control.closing_requests();
@@ -175,6 +174,7 @@ fn due_reports(data_dir: &Path, control: &Control, me: NodeId) -> Vec<Op> {
 /// Renews the reports when erasures or backups have changed.
 pub(super) struct Reporter {
     pub(super) data_dir: PathBuf,
+    pub(super) stores: Stores,
     pub(super) members: Arc<Members>,
     pub(super) admin: Admin,
     pub(super) backed_up: Arc<Notify>,
@@ -187,14 +187,16 @@ impl Worker for Reporter {
         let control = self.members.snapshot();
         let me = self.members.me();
         let erasures = control.erasures().clone();
-        let names_any = erasures.requests().any(|(id, _)| !reported(&control, id, me).is_empty());
+        // Listing a bucket costs money, so a change there is noticed only at the next backup.
+        let is_directory = |path: &String| !is_in_bucket(Path::new(path));
+        let names_any = erasures.requests().any(|(id, _)| reported(&control, id, me).iter().any(is_directory));
         let is_due = match &self.looked {
             Some((before, at)) => !before.is_same(&erasures) || (names_any && at.elapsed() >= LOOK_EVERY),
             None => true,
         };
         if is_due {
-            let data_dir = self.data_dir.clone();
-            for op in blocking(move || due_reports(&data_dir, &control, me)).await? {
+            let (data_dir, stores) = (self.data_dir.clone(), self.stores.clone());
+            for op in blocking(move || due_reports(&data_dir, &stores, &control, me)).await? {
                 tracing::debug!("reporting which backups may have erased events");
                 self.admin.change(op).await?;
             }

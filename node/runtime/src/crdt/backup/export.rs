@@ -1,9 +1,9 @@
 //! Selects the blocks of an archive and streams them with their bodies, wherever those are, with backpressure.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::{self, Write};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use futures::{StreamExt, stream};
 use tokio::sync::mpsc;
@@ -40,37 +40,44 @@ pub enum ExportError {
     File(#[from] io::Error),
 }
 
-/// Writes the control records of a store that no node has open to an archive, as of its last block. Audit events are
-/// included because control records point to those that hold user data.
-pub fn control_of(
+/// Writes some classes of a store that no node has open as an archive, as of its last block. Returns the number of
+/// bodies that it has but cannot read.
+pub fn archive_of(
     store: Arc<dyn LogStore>,
     (cluster, node): (ClusterId, NodeId),
-    file: &mut File,
-) -> Result<(), ExportError> {
+    classes: ClassSet,
+    file: &mut dyn Write,
+) -> Result<u64, ExportError> {
     let made = store.log_heads().iter().map(sealed).max();
-    let classes = ClassSet::one(Class::Control).with(Class::Audit);
     let choice = ArchiveSelection { classes, logs: Vec::new(), nodes: Vec::new(), from: None, to: None };
     let mut selection = Selection::choose(store.clone(), cluster, node, &choice, &[])?;
     selection.manifest.made = made.expect("a store without a log has no blocks to choose");
     let mut wrote = Ok(());
-    selection.write(&ClosedStore(store), |piece| {
+    let closed = ClosedStore { store, unreadable: AtomicU64::new(0) };
+    selection.write(&closed, |piece| {
         wrote = file.write_all(&piece);
         wrote.is_ok()
     })?;
     wrote?;
-    Ok(file.sync_all()?)
+    Ok(closed.unreadable.into_inner())
 }
 
 /// A store that no node has open, so that there is nowhere else to look.
-struct ClosedStore(Arc<dyn LogStore>);
+struct ClosedStore {
+    store: Arc<dyn LogStore>,
+    unreadable: AtomicU64,
+}
 
 impl SignedBodies for ClosedStore {
     #[expect(clippy::disallowed_methods, reason = "a stopped node has only its disk")]
     fn signed_bodies(&self, class: Class, blocks: &[BlockId], _: ColdReads) -> Vec<Result<EncodedBody, Absence>> {
         let read = |(log, seq): &BlockId| {
-            let block = BlockRef { log: self.0.log_number(log).ok_or(Absence::Unknown)?, seq: *seq };
-            let failed = |error: StoreError| Absence::Unreachable(Obstacle::Failed(error.to_string()));
-            self.0.encoded(block, class, Layout::Frames).map_err(failed)?.ok_or(Absence::Unknown)
+            let block = BlockRef { log: self.store.log_number(log).ok_or(Absence::Unknown)?, seq: *seq };
+            let failed = |error: StoreError| {
+                self.unreadable.fetch_add(1, Ordering::Relaxed);
+                Absence::Unreachable(Obstacle::Failed(error.to_string()))
+            };
+            self.store.encoded(block, class, Layout::Frames).map_err(failed)?.ok_or(Absence::Unknown)
         };
         blocks.iter().map(read).collect()
     }

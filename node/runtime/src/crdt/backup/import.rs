@@ -12,6 +12,7 @@ use vigil_gossip::Link;
 use vigil_model::{BlockRef, ClassSet, NodeId, SignedHeader};
 use vigil_node::Offer;
 
+use super::recovery::Recovery;
 use crate::base::limits::{IMPORT_BLOCKS_MAX, IMPORT_BYTES_MAX};
 use crate::base::task::{blocking, flat};
 use crate::base::wait;
@@ -39,6 +40,7 @@ pub(crate) struct Importer {
     bytes: usize,
     done: Imported,
     repairs: Option<Repairs>,
+    recovery: Option<Recovery>,
 }
 
 /// The part of a block that the store lacks.
@@ -54,12 +56,22 @@ enum MissingPart {
 impl Importer {
     pub(crate) fn new(store: Arc<dyn LogStore>, core: Sender<CoreMessage>, me: NodeId) -> Importer {
         let capacity = Arc::new(Semaphore::new(permits(IMPORT_BYTES_MAX) as usize));
-        Importer { store, core, me, capacity, window: Vec::new(), bytes: 0, done: Imported::default(), repairs: None }
+        Importer {
+            store,
+            core,
+            me,
+            capacity,
+            window: Vec::new(),
+            bytes: 0,
+            done: Imported::default(),
+            repairs: None,
+            recovery: None,
+        }
     }
 
-    /// Also repairs objects in cold storage from the imported blocks.
-    pub(crate) fn with(self, repairs: Repairs) -> Importer {
-        Importer { repairs: Some(repairs), ..self }
+    /// Also repairs objects in cold storage from the imported blocks, and deals with those that retention has deleted.
+    pub(super) fn with(self, repairs: Repairs, recovery: Recovery) -> Importer {
+        Importer { repairs: Some(repairs), recovery: Some(recovery), ..self }
     }
 
     async fn add(&mut self, frame: BlockFrame) -> Result<(), ClusterFailure> {
@@ -77,6 +89,9 @@ impl Importer {
     /// Offers the missing parts of the window until the store has all of them.
     async fn settle(&mut self) -> Result<(), ClusterFailure> {
         let window = std::mem::take(&mut self.window);
+        if let Some(recovery) = &mut self.recovery {
+            recovery.take(&window, &mut self.done).await?;
+        }
         let mut window = self.find_missing(window).await?;
         self.bytes = 0;
         self.count(&window);

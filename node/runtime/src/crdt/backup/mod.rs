@@ -8,6 +8,7 @@ pub(crate) mod export;
 pub(crate) mod import;
 mod lacks;
 pub(crate) mod prune;
+mod recovery;
 pub(crate) mod redundancy;
 pub(crate) mod schedule;
 pub(crate) mod service;

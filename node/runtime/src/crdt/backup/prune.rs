@@ -11,9 +11,7 @@ use std::path::{Path, PathBuf};
 use vigil_model::{Class, ClassSet, LogId};
 
 use super::service::BackupService;
-use crate::crdt::backup::directory::{
-    BackupError, LogEnd, Manifest, Verifier, known_damage, list, note_of, remove_dir,
-};
+use crate::crdt::backup::directory::{Backup, BackupError, LogEnd, Manifest, Verifier};
 use crate::crdt::cold_storage::{ColdStorageError, name};
 use crate::crdt::retention::floor;
 
@@ -48,8 +46,10 @@ pub(crate) fn prune(
     (made, manifest): (&Path, &Manifest),
     keep: usize,
 ) -> Result<Pruned, BackupError> {
-    let readable = list(dir)?.into_iter().filter_map(|backup| Some((backup.path, backup.manifest.ok()?)));
-    let others: Vec<_> = readable.filter(|(path, other)| other.node == manifest.node && path != made).collect();
+    let backups = service.stores.list(dir)?;
+    let readable = backups.iter().filter_map(|backup| Some((backup, backup.manifest.as_ref().ok()?)));
+    let others: Vec<_> =
+        readable.filter(|(backup, other)| other.node == manifest.node && backup.path != made).collect();
     let (surplus, kept) = others.split_at((others.len() + 1).saturating_sub(keep).min(others.len()));
     let mut pruned = Pruned::default();
     let mut spared = Vec::new();
@@ -59,17 +59,16 @@ pub(crate) fn prune(
     if let Some(newest) = newest_with_identity(surplus)
         && needs_identity()
     {
-        pruned.kept_for_identity = Some(newest.clone());
+        pruned.kept_for_identity = Some(newest.path.clone());
     }
-    for (path, old) in surplus {
+    for (backup, old) in surplus {
+        let path = &backup.path;
         if pruned.kept_for_identity.as_ref() == Some(path) {
             continue;
         }
         match check_all(service, old, &[manifest]).or_else(|_| check_all(service, old, &all_sound)) {
             Ok(()) => {
-                remove_dir(path)?;
-                // Only a backup that was found damaged has a note.
-                let _ = std::fs::remove_file(note_of(path));
+                backup.delete()?;
                 pruned.removed.push(path.clone());
             }
             Err(why) => spared.push((path, why)),
@@ -83,22 +82,25 @@ pub(crate) fn prune(
             by hand"
         )
     });
+    if let Err(error) = service.stores.delete_unused_files(dir, &manifest.node) {
+        pruned.warning.get_or_insert(format!("the files of removed backups are still in the bucket: {error}"));
+    }
     Ok(pruned)
 }
 
 /// Returns the newest backup with the node's key, preferring those that are not known to be damaged.
-fn newest_with_identity(backups: &[(PathBuf, Manifest)]) -> Option<&PathBuf> {
-    let with_identity = backups.iter().filter(|(_, manifest)| manifest.identity).map(|(path, _)| path);
-    with_identity.max_by_key(|path| known_damage(path).is_none())
+fn newest_with_identity<'b>(backups: &[(&'b Backup, &Manifest)]) -> Option<&'b Backup> {
+    let with_identity = backups.iter().filter(|(_, manifest)| manifest.identity).map(|(backup, _)| *backup);
+    with_identity.max_by_key(|backup| matches!(backup.known_damage(), Ok(None)))
 }
 
 /// Returns the backups of an undamaged log whose files read back intact.
-fn sound(backups: &[(PathBuf, Manifest)]) -> Vec<&Manifest> {
+fn sound<'m>(backups: &[(&Backup, &'m Manifest)]) -> Vec<&'m Manifest> {
     let mut verifier = Verifier::default();
-    let is_sound = |(path, manifest): &&(PathBuf, Manifest)| {
-        manifest.damage.is_none() && verifier.verify(path, manifest, |_| ()).is_ok_and(|damaged| damaged.is_empty())
+    let is_sound = |(backup, manifest): &&(&Backup, &Manifest)| {
+        manifest.damage.is_none() && verifier.verify(backup, manifest, |_| ()).is_ok_and(|damaged| damaged.is_empty())
     };
-    backups.iter().filter(is_sound).map(|(_, manifest)| manifest).collect()
+    backups.iter().filter(is_sound).map(|(_, manifest)| *manifest).collect()
 }
 
 /// Like [`check_replaced`], for all logs and classes of an old backup.

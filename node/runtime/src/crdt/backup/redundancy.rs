@@ -17,10 +17,11 @@ use vigil_model::{Class, ClassSet, LogId, Timestamp};
 use vigil_node::Node;
 
 use super::service::BackupService;
+use crate::base::data_dir::LAST_BACKUP_FILE;
 use crate::base::os::files::write_private;
 use crate::base::task::{blocking, flat};
 use crate::base::writing::message::{CoreMessage, send_to_core};
-use crate::crdt::backup::directory::{LAST_FILE, Manifest, known_damage};
+use crate::crdt::backup::directory::{Backup, BackupError, Manifest, Stores};
 use crate::crdt::retention::{floor, listed};
 
 /// Why a copy would be lost together with the data.
@@ -65,7 +66,7 @@ fn data_classes() -> ClassSet {
 fn count(service: &BackupService, members: &Copies) -> Redundancy {
     let store = &*service.store;
     let (objects, broken) = service.cold_storage.reachable_objects();
-    let (mut report, backup) = last_backup(&service.data_dir);
+    let (mut report, backup) = last_backup(&service.data_dir, &service.stores);
     let cold_dir = service.cold_storage.location().strip_prefix("file://").map(Path::new);
     if cold_dir.is_some_and(|cold_dir| is_same_disk(&service.data_dir, cold_dir)) {
         SAME_DISK.clone_into(&mut report.archive_problem);
@@ -151,18 +152,18 @@ fn held_of(store: &dyn LogStore, head: &LogHead, object: &ColdObject) -> u64 {
 
 /// Records the path of the newest backup.
 pub(crate) fn note_backup(data_dir: &Path, backup: &Path) {
-    if let Err(error) = write_private(&data_dir.join(LAST_FILE), &format!("{}\n", backup.display())) {
+    if let Err(error) = write_private(&data_dir.join(LAST_BACKUP_FILE), &format!("{}\n", backup.display())) {
         tracing::warn!(%error, "cannot record the location of the backup: `vigil doctor` will not count it");
     }
 }
 
 /// Returns the recorded path of the newest backup.
 pub(crate) fn noted_backup(data_dir: &Path) -> Option<PathBuf> {
-    std::fs::read_to_string(data_dir.join(LAST_FILE)).ok().map(|text| PathBuf::from(text.trim_end()))
+    std::fs::read_to_string(data_dir.join(LAST_BACKUP_FILE)).ok().map(|text| PathBuf::from(text.trim_end()))
 }
 
 /// Returns the status and contents of the newest backup, if it exists.
-fn last_backup(data_dir: &Path) -> (Redundancy, Copies) {
+fn last_backup(data_dir: &Path, stores: &Stores) -> (Redundancy, Copies) {
     let summary = |backup: &Path, made: String, problem: &str| Redundancy {
         backup_path: backup.display().to_string(),
         backup_made: made,
@@ -172,12 +173,14 @@ fn last_backup(data_dir: &Path) -> (Redundancy, Copies) {
     let Some(backup) = noted_backup(data_dir) else {
         return (Redundancy::default(), Copies::new());
     };
-    let manifest = match Manifest::load(&backup) {
-        Ok(manifest) => manifest,
+    let examined = stores.open(&backup).and_then(|found| {
+        let lost = found.manifest.as_ref().map_or(Ok(None), |manifest| why_lost(&found, manifest))?;
+        Ok((found.manifest?, lost))
+    });
+    let (manifest, lost) = match examined {
+        Ok(examined) => examined,
         Err(error) => return (summary(&backup, String::new(), &error.to_string()), Copies::new()),
     };
-    let lost = manifest.lost_file(&backup).map(|file| format!("its file {file} is missing or cut short"));
-    let lost = lost.or_else(|| known_damage(&backup).map(|damage| format!("it is damaged, {damage}")));
     // A restored node relies on the backup that it came from, which may have been made from a damaged log.
     if let Some(why) = lost.or_else(|| manifest.damage.clone()) {
         return (summary(&backup, manifest.made, &why), Copies::new());
@@ -190,6 +193,14 @@ fn last_backup(data_dir: &Path) -> (Redundancy, Copies) {
         }
     }
     (summary(&backup, manifest.made, problem), copies)
+}
+
+/// Says why a backup cannot be restored, as far as that is known without reading it.
+fn why_lost(backup: &Backup, manifest: &Manifest) -> Result<Option<String>, BackupError> {
+    if let Some(file) = backup.lost_file(manifest)? {
+        return Ok(Some(format!("its file {file} is missing or cut short")));
+    }
+    Ok(backup.known_damage()?.map(|damage| format!("it is damaged, {damage}")))
 }
 
 /// Returns whether two directories are on the same file system, as far as can be determined.

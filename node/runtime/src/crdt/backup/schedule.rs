@@ -13,19 +13,22 @@ use vigil_respond::MemberProblem;
 use vigil_settings::BackupSettings;
 
 use super::create::remark;
-use super::directory::{Manifest, known_damage};
+use super::directory::{Stores, is_in_bucket};
 use super::redundancy::noted_backup;
 use super::service::BackupService;
 use crate::base::clock;
+use crate::base::clock::Instant;
+use crate::base::data_dir::BACKUP_SCHEDULE_FILE;
 use crate::base::health::Problem;
 use crate::base::os::files::write_private;
 use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Worker};
 use crate::base::writing::admin::Admin;
 
-const FILE: &str = "backup.schedule";
 /// How often the schedule is checked.
 const TICK: Duration = Duration::from_secs(1);
+/// How often to look whether the newest backup in a bucket is still there.
+const BUCKET_TICK: Duration = Duration::from_secs(10 * 60);
 /// The pauses after failed attempts.
 const RETRY: Backoff = Backoff::doubling(Duration::from_secs(10), Duration::from_secs(15 * 60));
 /// A backup is overdue once it is late by half its interval, and at least by this much.
@@ -182,6 +185,7 @@ fn after(time: Timestamp, span: Duration) -> Timestamp {
 pub(crate) struct Scheduler {
     service: BackupService,
     schedule: Schedule,
+    looked_at: Option<Instant>,
 }
 
 impl Worker for Scheduler {
@@ -199,9 +203,9 @@ impl Worker for Scheduler {
 
 impl Scheduler {
     pub(crate) fn new(service: BackupService, settings: BackupSettings) -> Scheduler {
-        let saved = std::fs::read(service.data_dir.join(FILE)).ok();
+        let saved = std::fs::read(service.data_dir.join(BACKUP_SCHEDULE_FILE)).ok();
         let saved = saved.and_then(|bytes| serde_json::from_slice(&bytes).ok());
-        let scheduler = Scheduler { service, schedule: Schedule::new(settings, saved, clock::now()) };
+        let scheduler = Scheduler { service, schedule: Schedule::new(settings, saved, clock::now()), looked_at: None };
         scheduler.save();
         scheduler.publish();
         scheduler
@@ -210,8 +214,16 @@ impl Scheduler {
     /// Counts a backup that an operator made in the same directory, and forgets one that is gone or damaged.
     async fn look_at_directory(&mut self) {
         let data_dir = self.service.data_dir.clone();
+        let stores = self.service.stores.clone();
         let saved = self.schedule.saved.clone();
-        let Ok(newest) = self.while_publishing(blocking(move || newest(&data_dir, saved))).await else { return };
+        // Each request to a bucket costs money.
+        if is_in_bucket(&saved.to) && self.looked_at.is_some_and(|at| at.elapsed() < BUCKET_TICK) {
+            return;
+        }
+        self.looked_at = Some(Instant::now());
+        let Ok(newest) = self.while_publishing(blocking(move || newest(&data_dir, &stores, saved))).await else {
+            return;
+        };
         if newest == self.schedule.saved.last {
             return;
         }
@@ -262,7 +274,7 @@ impl Scheduler {
 
     fn save(&self) {
         let text = serde_json::to_string(&self.schedule.saved).expect("settings and backups have paths in UTF-8");
-        if let Err(error) = write_private(&self.service.data_dir.join(FILE), &text) {
+        if let Err(error) = write_private(&self.service.data_dir.join(BACKUP_SCHEDULE_FILE), &text) {
             tracing::warn!(%error, "cannot record the time of the backup; the next start makes another");
         }
     }
@@ -286,14 +298,19 @@ impl Scheduler {
 }
 
 /// Returns the newest backup in the directory that is not known to be lost.
-fn newest(data_dir: &std::path::Path, saved: Saved) -> Option<Made> {
-    let is_usable = |path: &PathBuf| path.is_dir() && known_damage(path).is_none();
+fn newest(data_dir: &std::path::Path, stores: &Stores, saved: Saved) -> Option<Made> {
+    let is_usable = |path: &PathBuf| !stores.is_lost(path);
     let last = saved.last.filter(|last| is_usable(&last.path));
     // The names of backups sort by time.
     let is_newer = |path: &PathBuf| last.as_ref().is_none_or(|last| *path > last.path);
     let noted = noted_backup(data_dir).filter(|path| path.parent() == Some(&saved.to));
     let Some(path) = noted.filter(|path| is_newer(path) && is_usable(path)) else { return last };
-    match Manifest::load(&path).ok().and_then(|manifest| manifest.made.parse::<Timestamp>().ok()) {
+    match stores
+        .open(&path)
+        .and_then(|backup| backup.manifest)
+        .ok()
+        .and_then(|manifest| manifest.made.parse::<Timestamp>().ok())
+    {
         Some(made) => {
             let remark = remark(data_dir, &saved.to, false);
             Some(Made { path, began_ms: made.millis(), warning: None, remark })

@@ -9,18 +9,19 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 use vigil_backend::{
     ArchiveImport, ArchiveSelection, BackupBackend, BackupDone, BackupProgress, BackupRequest, BackupSchedule,
-    BackupSet, BackupSetTask, Boxed, ClusterFailure, FailureKind, Metrics, Pieces, RebuildRequest, RebuildStatus,
-    Redundancy, Status, fail,
+    BackupSet, BackupSetTask, Boxed, ClusterFailure, DeletedEvents, FailureKind, Metrics, Pieces, RebuildRequest,
+    RebuildStatus, Redundancy, Status, fail,
 };
 use vigil_crdt::LogStore;
 use vigil_model::ClusterId;
 use vigil_settings::BackupSettings;
 
 use super::create::{BackupRun, progress};
-use super::directory::Progress;
+use super::directory::{Progress, Stores};
 use super::erased::Reporter;
 use super::export::Selection;
 use super::import::Importer;
+use super::recovery::Recovery;
 use super::redundancy;
 use super::schedule::Scheduler;
 use crate::base::calls::Calls;
@@ -52,7 +53,8 @@ pub(crate) struct BackupService {
     pub(crate) core: Sender<CoreMessage>,
     pub(crate) data_dir: PathBuf,
     pub(crate) cold_storage: Arc<ColdStorage>,
-    reader: Arc<dyn SignedBodies>,
+    pub(super) stores: Stores,
+    pub(super) reader: Arc<dyn SignedBodies>,
     pub(super) retention: Arc<RetentionTracker>,
     pub(super) rows: Arc<PeerRows>,
     pub(super) calls: Calls,
@@ -63,6 +65,8 @@ pub(crate) struct BackupService {
     /// Notified when an attempt at a backup has ended.
     pub(super) backed_up: Arc<Notify>,
     pub(super) schedule: Option<BackupSettings>,
+    /// Held by the import that recovers deleted events.
+    pub(super) recovering: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl BackupService {
@@ -74,6 +78,7 @@ impl BackupService {
     ) -> BackupService {
         let service = BackupService {
             reader,
+            stores: Stores::of(&foundation.settings),
             identity: foundation.identity.clone(),
             store: foundation.store.clone(),
             shared: foundation.shared.clone(),
@@ -86,6 +91,7 @@ impl BackupService {
             calls: foundation.calls.clone(),
             running: Arc::default(),
             backed_up: Arc::default(),
+            recovering: Arc::default(),
             schedule_status: Arc::default(),
             schedule: foundation.settings.backup.clone(),
         };
@@ -103,6 +109,7 @@ impl Subsystem for BackupService {
         }
         let reporter = Reporter {
             data_dir: self.data_dir.clone(),
+            stores: self.stores.clone(),
             members: self.members.clone(),
             admin: Admin { core: self.core.clone() },
             backed_up: self.backed_up.clone(),
@@ -170,10 +177,14 @@ impl BackupBackend for BackupService {
         })
     }
 
-    fn import(&self, cluster: ClusterId) -> Boxed<'static, Result<Box<dyn ArchiveImport>, ClusterFailure>> {
+    fn import(
+        &self,
+        cluster: ClusterId,
+        deleted: DeletedEvents,
+    ) -> Boxed<'static, Result<Box<dyn ArchiveImport>, ClusterFailure>> {
         let ours = self.identity.home.cluster;
         let importing = Importer::new(self.store.clone(), self.core.clone(), self.identity.log.node);
-        let importing = importing.with(Repairs::new(self.cold_storage.clone()));
+        let importing = importing.with(Repairs::new(self.cold_storage.clone()), Recovery::new(self.clone(), deleted));
         Box::pin(async move {
             if cluster == ours {
                 return Ok(Box::new(importing) as Box<dyn ArchiveImport>);

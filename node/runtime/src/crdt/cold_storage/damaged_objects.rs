@@ -3,10 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use crate::base::data_dir::DAMAGED_OBJECTS_FILE;
 use crate::base::os::files::write_private;
-
-/// File in the data directory, with one object name per line.
-const FILE: &str = "archive.broken";
 
 #[derive(Default)]
 pub(super) struct Broken {
@@ -17,7 +15,7 @@ pub(super) struct Broken {
 impl Broken {
     /// Loads those of the `listed` objects that an earlier process recorded.
     pub(super) fn load(data_dir: &Path, listed: impl Iterator<Item = String>) -> Broken {
-        let path = data_dir.join(FILE);
+        let path = data_dir.join(DAMAGED_OBJECTS_FILE);
         let text = std::fs::read_to_string(&path).unwrap_or_default();
         let noted: BTreeSet<&str> = text.lines().collect();
         let names = listed.take_while(|_| !noted.is_empty()).filter(|name| noted.contains(name.as_str())).collect();

@@ -8,10 +8,8 @@ use vigil_crdt::Layout;
 use vigil_model::NodeId;
 
 use super::ColdStorage;
+use crate::base::data_dir::COLUMN_READERS_FILE;
 use crate::base::os::files::write_private;
-
-/// File in the data directory, with one node id per line.
-const FILE: &str = "archive.readers";
 
 /// The members that read columns when they last greeted this node. They are remembered across restarts, because a
 /// member may be offline for long.
@@ -22,7 +20,7 @@ pub(super) struct ColumnReaders {
 
 impl ColumnReaders {
     pub(super) fn load(data_dir: &Path) -> ColumnReaders {
-        let path = data_dir.join(FILE);
+        let path = data_dir.join(COLUMN_READERS_FILE);
         let text = std::fs::read_to_string(&path).unwrap_or_default();
         ColumnReaders { path, known: text.lines().filter_map(NodeId::parse).collect() }
     }

@@ -20,6 +20,7 @@ use super::removed_members::RemovedMembers;
 use super::voided::VoidedObjects;
 use crate::base::clock;
 use crate::base::clock::Instant;
+use crate::base::data_dir::COLD_CLOCK_FILE;
 use crate::base::headers::sealed;
 use crate::base::limits::NUMBERING_TIME_MAX;
 use crate::base::worker::{BlockingWorker, Next, Outcome};
@@ -117,7 +118,7 @@ impl ColdStorageWorker {
     /// `last_sealed` is the newest seal time in the headers when this process started.
     pub(crate) fn new(cold_storage: Arc<ColdStorage>, last_sealed: Option<Timestamp>) -> ColdStorageWorker {
         let me = cold_storage.members.me();
-        let clock_guard = ClockGuard::open(cold_storage.dir.join("archive.looked"));
+        let clock_guard = ClockGuard::open(cold_storage.dir.join(COLD_CLOCK_FILE));
         ColdStorageWorker {
             cold_storage,
             me,

@@ -7,16 +7,14 @@ use vigil_crdt::control::Control;
 use vigil_model::{NodeId, RequestId, Timestamp};
 
 use crate::base::clock;
+use crate::base::data_dir::LATE_FILTERS_DIR;
 use crate::base::encryption::Notes;
 use crate::base::error::RunError;
-
-/// Where the filters are kept, within the data directory.
-pub(crate) const DIRECTORY: &str = "privacy";
 
 /// Deletes all filters of a node that joins another cluster, whose events they were not meant for. Returns their
 /// number.
 pub(crate) fn forget_late_filters(data_dir: &Path) -> Result<usize, RunError> {
-    let mut files = Notes::new(data_dir.join(DIRECTORY), None).files();
+    let mut files = Notes::new(data_dir.join(LATE_FILTERS_DIR), None).files();
     files.retain(|path| request_of(path).is_some());
     files.iter().try_for_each(|path| fs::remove_file(path).map_err(|error| RunError::file("delete", path, error)))?;
     Ok(files.len())

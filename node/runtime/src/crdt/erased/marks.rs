@@ -10,10 +10,8 @@ use std::path::{Path, PathBuf};
 
 use vigil_index_tantivy::PartitionName;
 
+use crate::base::data_dir::STALE_INDEX_DIR;
 use crate::base::error::RunError;
-
-/// The directory of the marks, within the data directory.
-const DIR: &str = "index.stale";
 
 /// The marks of a data directory.
 pub(crate) struct Marks {
@@ -26,7 +24,7 @@ impl Marks {
     pub(crate) const PURGE: u64 = 0;
 
     pub(crate) fn new(data_dir: &Path) -> Marks {
-        Marks { dir: data_dir.join(DIR) }
+        Marks { dir: data_dir.join(STALE_INDEX_DIR) }
     }
 
     /// Returns the partitions that an earlier process left marked for rebuilding.

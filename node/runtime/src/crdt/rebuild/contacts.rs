@@ -9,11 +9,10 @@ use vigil_model::NodeId;
 use super::is_recovering;
 use crate::base::cluster::home_cluster::Contact;
 use crate::base::cluster::members::Members;
+use crate::base::data_dir::MEMBERS_FILE;
 use crate::base::os::files::write_private;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
-
-const FILE: &str = "members.json";
 
 /// Addresses by node id.
 type Listed = BTreeMap<String, Vec<String>>;
@@ -28,7 +27,7 @@ pub(crate) fn contacts_while_recovering(dir: &Path) -> Vec<Contact> {
 }
 
 fn load(dir: &Path) -> Listed {
-    let bytes = std::fs::read(dir.join(FILE)).unwrap_or_default();
+    let bytes = std::fs::read(dir.join(MEMBERS_FILE)).unwrap_or_default();
     serde_json::from_slice(&bytes).unwrap_or_default()
 }
 
@@ -37,7 +36,7 @@ pub(super) fn remember_contacts(members: Arc<Members>, data_dir: PathBuf, tasks:
     if is_recovering(&data_dir).unwrap_or(true) {
         return;
     }
-    let list = ContactList { members, written: load(&data_dir), path: data_dir.join(FILE) };
+    let list = ContactList { members, written: load(&data_dir), path: data_dir.join(MEMBERS_FILE) };
     tasks.blocking_worker(Plan::new("member-list").wake_on(tasks.control_changes()), list);
 }
 

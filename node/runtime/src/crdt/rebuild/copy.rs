@@ -12,22 +12,15 @@ use vigil_settings::Settings;
 
 use super::error::RebuildError;
 use super::journal::Journal;
-use super::rescue::DRAFT_DIR;
-use crate::base::data_dir::{LOG_DIR, SILENCES_FILE};
+use crate::base::data_dir::{
+    DAMAGED_LOG_DIR, INDEX_DIR, LAST_BACKUP_FILE, LOG_DIR, NEW_LOG_DIR, OLD_LOG_DIR, RESCUE_DRAFT_DIR, SCRATCH_LOG_DIR,
+    SCRUB_FILE, SILENCES_FILE,
+};
 use crate::base::encryption::unlock;
 use crate::base::error::RunError;
+use crate::base::incarnations;
 use crate::base::os::files::sync_dir;
-use crate::crdt::backup::directory::LAST_FILE;
-use crate::crdt::integrity::audit::SCRUB_FILE;
 use crate::crdt::open::store_options;
-
-/// The new store, until it is complete.
-const NEW_DIR: &str = "log.new";
-/// The damaged store, between the two steps of the swap.
-const OLD_DIR: &str = "log.old";
-/// The damaged store, while it has blocks that the new one cannot take yet.
-const REMAINS_DIR: &str = "log.damaged";
-const SCRATCH_DIR: &str = "log.reading";
 
 /// The outcome of the copy.
 struct Copied {
@@ -41,7 +34,7 @@ pub fn rebuild_store(settings: &Settings, on_progress: impl FnMut(u64, u64)) -> 
     crate::crdt::open::ownership::check(dir)?;
     finish_swap(dir)?;
     let log = dir.join(LOG_DIR);
-    let new = dir.join(NEW_DIR);
+    let new = dir.join(NEW_LOG_DIR);
     if !log.is_dir() {
         return Err(RebuildError::NoStore(dir.clone()).into());
     }
@@ -67,10 +60,10 @@ pub fn rebuild_store(settings: &Settings, on_progress: impl FnMut(u64, u64)) -> 
 }
 
 fn copy(dir: &Path, options: &Options, on_progress: impl FnMut(u64, u64)) -> Result<Copied, RebuildError> {
-    let wreck = Wreck::open(&dir.join(LOG_DIR), &dir.join(SCRATCH_DIR), options)?;
+    let wreck = Wreck::open(&dir.join(LOG_DIR), &dir.join(SCRATCH_LOG_DIR), options)?;
     let ends_unknown =
         wreck.has_write_ahead_damage() || wreck.is_damaged(Table::Headers) && wreck.is_damaged(Table::Frontier);
-    let engine = RocksEngine::open(&dir.join(NEW_DIR), options)?;
+    let engine = RocksEngine::open(&dir.join(NEW_LOG_DIR), options)?;
     let salvaged = Remains::new(wreck, &ZstdCodec).copy_to(&engine, on_progress)?;
     engine.flush()?;
     Ok(Copied { salvaged, ends_unknown })
@@ -93,20 +86,21 @@ fn record(journal: &mut Journal, Copied { salvaged, ends_unknown }: &Copied, sto
 
 fn swap(dir: &Path, keeps_remains: bool) -> Result<(), RunError> {
     // These refer to the old local sequence, or to the old files by name.
-    remove_dir(&dir.join("index"))?;
-    for name in [SCRUB_FILE, SILENCES_FILE, LAST_FILE] {
+    remove_dir(&dir.join(INDEX_DIR))?;
+    for name in [SCRUB_FILE, SILENCES_FILE, LAST_BACKUP_FILE] {
         ignore_absent(fs::remove_file(dir.join(name)))
             .map_err(|error| RunError::file("remove", &dir.join(name), error))?;
     }
-    rename(&dir.join(LOG_DIR), &dir.join(if keeps_remains { REMAINS_DIR } else { OLD_DIR }))?;
+    incarnations::renumber(dir)?;
+    rename(&dir.join(LOG_DIR), &dir.join(if keeps_remains { DAMAGED_LOG_DIR } else { OLD_LOG_DIR }))?;
     finish_swap(dir)
 }
 
 /// Completes a swap that has begun, and removes the leftovers of an interrupted rebuild: erasures do not reach them.
 pub(crate) fn finish_swap(dir: &Path) -> Result<(), RunError> {
     let log = dir.join(LOG_DIR);
-    let new = dir.join(NEW_DIR);
-    let leftovers = [NEW_DIR, OLD_DIR, SCRATCH_DIR, DRAFT_DIR].map(|name| dir.join(name));
+    let new = dir.join(NEW_LOG_DIR);
+    let leftovers = [NEW_LOG_DIR, OLD_LOG_DIR, SCRATCH_LOG_DIR, RESCUE_DRAFT_DIR].map(|name| dir.join(name));
     if !leftovers.iter().any(|path| path.is_dir()) {
         return Ok(());
     }
@@ -120,7 +114,7 @@ pub(crate) fn finish_swap(dir: &Path) -> Result<(), RunError> {
 
 /// Whether a rebuild has kept the damaged store.
 pub(crate) fn has_remains(dir: &Path) -> bool {
-    dir.join(REMAINS_DIR).is_dir()
+    dir.join(DAMAGED_LOG_DIR).is_dir()
 }
 
 /// Opens the damaged store, if a rebuild has kept it.
@@ -128,7 +122,7 @@ pub(super) fn open_remains(dir: &Path, options: &Options) -> Result<Option<Remai
     if !has_remains(dir) {
         return Ok(None);
     }
-    let wreck = Wreck::open(&dir.join(REMAINS_DIR), &dir.join(SCRATCH_DIR), options)?;
+    let wreck = Wreck::open(&dir.join(DAMAGED_LOG_DIR), &dir.join(SCRATCH_LOG_DIR), options)?;
     Ok(Some(Remains::new(wreck, &ZstdCodec)))
 }
 
@@ -137,8 +131,8 @@ pub(super) fn remove_remains(dir: &Path) -> Result<(), RunError> {
         return Ok(());
     }
     // An erasure is confirmed after this, so the directory must not come back after a power cut.
-    remove_dir(&dir.join(REMAINS_DIR))?;
-    sync_dir(&dir.join(REMAINS_DIR))
+    remove_dir(&dir.join(DAMAGED_LOG_DIR))?;
+    sync_dir(&dir.join(DAMAGED_LOG_DIR))
 }
 
 pub(super) fn rename(from: &Path, to: &Path) -> Result<(), RunError> {

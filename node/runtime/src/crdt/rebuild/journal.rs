@@ -12,10 +12,9 @@ use vigil_crdt::{CommitError, LogStore};
 use vigil_crdt_rocksdb::Wreck;
 use vigil_model::{BlockRef, Class, LogId, LogNumber};
 
+use crate::base::data_dir::REBUILD_FILE;
 use crate::base::error::RunError;
 use crate::base::os::files::write_private;
-
-const FILE: &str = "rebuild.json";
 
 /// Requests and the refill both change the file.
 static CHANGING: Mutex<()> = Mutex::new(());
@@ -96,7 +95,7 @@ impl Journal {
 
     /// Reads the file; without one, nothing was rebuilt.
     pub(super) fn load(dir: &Path) -> Result<Journal, RunError> {
-        let path = dir.join(FILE);
+        let path = dir.join(REBUILD_FILE);
         let read = match std::fs::read(&path) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Journal::default()),
             read => read.and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)),
@@ -109,7 +108,7 @@ impl Journal {
         let _alone = CHANGING.lock();
         let mut journal = Journal::load(dir)?;
         change(&mut journal);
-        write_private(&dir.join(FILE), &serde_json::to_string(&journal).expect("plain data"))?;
+        write_private(&dir.join(REBUILD_FILE), &serde_json::to_string(&journal).expect("plain data"))?;
         Ok(journal.status)
     }
 

@@ -23,12 +23,9 @@ use super::copy::{open_remains, remove_dir, rename};
 use super::journal::WantedEnd;
 use crate::base::clock;
 use crate::base::cluster::identity::Identity;
-use crate::base::data_dir::RESCUED_PREFIX;
+use crate::base::data_dir::{RESCUE_DRAFT_DIR, RESCUED_PREFIX};
 use crate::base::error::RunError;
 use crate::crdt::interest::fold;
-
-/// The directory of the files, until they are complete.
-pub(super) const DRAFT_DIR: &str = "rescued.new";
 
 /// What became of the events of cut logs that the new store lacks.
 #[derive(Default)]
@@ -62,7 +59,7 @@ pub(super) fn save(
         return Ok(Rescued::default());
     }
     let Some(remains) = open_remains(dir, options)? else { return Ok(Rescued::default()) };
-    let draft = dir.join(DRAFT_DIR);
+    let draft = dir.join(RESCUE_DRAFT_DIR);
     let identity = Identity::load(dir, "")?;
     let written = Rescue { identity: &identity, remains, store, ends }.write(&draft);
     let mut rescued = written.or_else(|error| {

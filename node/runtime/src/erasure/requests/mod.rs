@@ -39,11 +39,11 @@ use crate::base::calls::Calls;
 use crate::base::clock;
 use crate::base::cluster::identity::random;
 use crate::base::cluster::members::Members;
+use crate::base::data_dir::LATE_FILTERS_DIR;
 use crate::base::encryption::Notes;
 use crate::base::subsystem::Foundation;
 use crate::base::wait::Attempts;
 use crate::base::writing::admin::Admin;
-use crate::crdt::erased::late_filters;
 use crate::crdt::erased::mask::ErasureMask;
 use crate::crdt::erased::search_filter::{self, SearchFilter};
 use crate::crdt::retention::legal_holds::LegalHolds;
@@ -95,7 +95,7 @@ impl Privacy {
             lake,
             briefing,
             calls: foundation.calls.clone(),
-            notes: Notes::new(foundation.settings.data_dir.join(late_filters::DIRECTORY), cipher),
+            notes: Notes::new(foundation.settings.data_dir.join(LATE_FILTERS_DIR), cipher),
             unerased_late: Mutex::default(),
             settings: foundation.settings.privacy.clone(),
         });

@@ -15,13 +15,11 @@ use vigil_model::{NodeId, Timestamp};
 use vigil_node::Node;
 
 use super::ErasureContext;
+use crate::base::data_dir::CHECKED_RECEIPTS_FILE;
 use crate::base::shared::Shared;
 use crate::base::worker::{BlockingWorker, Next, Outcome};
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::retention::legal_holds::LegalHolds;
-
-/// File name within the data directory.
-const FILE: &str = "receipts.checked";
 
 /// The receipt check of a starting node.
 pub(crate) struct Recheck {
@@ -57,7 +55,7 @@ impl Recheck {
             erasures,
             holds,
             me: node.log().node,
-            path: data_dir.join(FILE),
+            path: data_dir.join(CHECKED_RECEIPTS_FILE),
             shared,
             core,
         }

@@ -1,8 +1,9 @@
-//! Lets a result go on at another member than the one that made its last page.
+//! Lets a result go on at another member than the one that made its last page, or after a restore.
 
 use std::time::Duration;
 
 use vigil_backend::QueryRequest;
+use vigil_index::Cursor;
 use vigil_node::LAG_MAX_MS;
 
 use super::queries::Queries;
@@ -11,12 +12,15 @@ use crate::base::cluster::peer_snapshot::REFRESH_EVERY;
 use crate::base::wait::Attempts;
 
 impl Queries {
-    /// Makes the cursor of another member one of this node. It first waits for the blocks that the other member had,
-    /// or until the page would name their authors as missing.
+    /// Makes the cursor of another member or incarnation one of this node. It first waits for the blocks that the issuer
+    /// had, or until the page would name their authors as missing.
     pub(super) async fn take_over_cursor(&self, request: &mut QueryRequest) {
-        let is_of_member = |node| node != self.node && self.members.snapshot().member(&node).is_some();
+        let needs_moving = |cursor: &Cursor| match cursor.node == self.node {
+            true => cursor.local_seq > self.shared.incarnations.unchanged_since(cursor.requested_at, clock::now()),
+            false => self.members.snapshot().member(&cursor.node).is_some(),
+        };
         let class = request.permitted.class();
-        let Some(cursor) = request.cursor.as_mut().filter(|cursor| is_of_member(cursor.node)) else { return };
+        let Some(cursor) = request.cursor.as_mut().filter(|cursor| needs_moving(cursor)) else { return };
         // The other member's clock may be ahead.
         let first_page_at = cursor.requested_at.min(clock::now());
         let attempts = Attempts::every(REFRESH_EVERY).within(Duration::from_millis(LAG_MAX_MS.unsigned_abs()));

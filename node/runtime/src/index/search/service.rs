@@ -118,6 +118,14 @@ impl SearchBackend for SearchService {
         }))
     }
 
+    fn incarnation(&self) -> Option<vigil_model::Timestamp> {
+        self.queries.shared.incarnations.current()
+    }
+
+    fn shared_with(&self, incarnation: vigil_model::Timestamp) -> u64 {
+        self.queries.shared.incarnations.shared_with(incarnation)
+    }
+
     fn tail_entry(&self, issuer: NodeId, mark: TailMark) -> Boxed<'static, Result<TailEntry, QueryFailure>> {
         Box::pin(self.queries.clone().supervised(move |queries, _| {
             if queries.members.snapshot().member(&issuer).is_none() {

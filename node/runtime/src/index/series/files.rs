@@ -17,7 +17,7 @@ use vigil_metrics::index::{Extent, PageError, PageSink, PageSource};
 use vigil_model::cipher::{self, Cipher, EncryptionDomain, Key, Note};
 use vigil_os::Durability;
 
-use crate::base::data_dir::SERIES_DIR;
+use crate::base::data_dir::{INDEX_DIR, SERIES_DIR};
 use crate::base::error::RunError;
 use crate::base::limits::SERIES_PAGES_BYTES;
 use crate::base::os::files::sync_dir;
@@ -67,7 +67,7 @@ impl Files {
             .expect("both capacities are given");
         let pages =
             Cache::with_options(options, PageWeight, DefaultHashBuilder::default(), DefaultLifecycle::default());
-        Arc::new(Files { dir: data_dir.join("index").join(SERIES_DIR), cipher, pages, damaged: Mutex::default() })
+        Arc::new(Files { dir: data_dir.join(INDEX_DIR).join(SERIES_DIR), cipher, pages, damaged: Mutex::default() })
     }
 
     fn folder(&self, file: u64) -> PathBuf {

@@ -12,27 +12,42 @@ use vigil_model::{Backoff, Class, Records, Timestamp};
 use vigil_node::Refusal;
 
 use super::kubernetes::ApiServer;
+use super::stored_lines::StoredLines;
 use crate::base::wait;
 
 /// Maximum backoff between two attempts to submit the same records.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
 
 /// Adapts the node for listeners.
-pub(super) struct NodeIntake(pub(super) Arc<dyn Backend>);
+#[derive(Clone)]
+pub(super) struct NodeIntake {
+    pub(super) backend: Arc<dyn Backend>,
+    pub(super) stored_lines: StoredLines,
+}
+
+impl NodeIntake {
+    async fn store_new(&self, class: Class, records: Records) -> Result<(), NotStored> {
+        let records = self.stored_lines.without_stored(records).await;
+        if records.is_empty() { Ok(()) } else { submit(&*self.backend, class, records).await }
+    }
+}
 
 impl Intake for NodeIntake {
     fn submit(&self, class: Class, records: Records) -> Submitted {
-        let backend = Arc::clone(&self.0);
-        Box::pin(async move { submit(&*backend, class, records).await })
+        let intake = self.clone();
+        Box::pin(async move { intake.store_new(class, records).await })
     }
 
     fn submit_through(&self, transforms: Transforms, class: Class, records: Records) -> Submitted {
-        let backend = Arc::clone(&self.0);
-        Box::pin(async move { submit_through(&*backend, Some(transforms), class, records).await })
+        let intake = self.clone();
+        Box::pin(async move {
+            let chunks = transform(&*intake.backend, Some(transforms), records).await?;
+            try_join_all(chunks.into_iter().map(|records| intake.store_new(class, records))).await.map(drop)
+        })
     }
 
     fn sync(&self) -> Submitted {
-        let synced = self.0.ingest().sync();
+        let synced = self.backend.ingest().sync();
         Box::pin(async move { synced.await.map_err(|refusal| NotStored::Refused(refusal.into())) })
     }
 
@@ -49,7 +64,7 @@ impl Intake for NodeIntake {
     }
 
     fn now(&self) -> Timestamp {
-        self.0.now()
+        self.backend.now()
     }
 }
 
@@ -64,14 +79,23 @@ pub(crate) async fn store(backend: &dyn Backend, batch: &mut Batch) -> Result<()
 /// Like [`submit`], but first retries until the plugins have transformed the records.
 pub(super) async fn submit_through(
     backend: &dyn Backend,
-    mut transforms: Option<Transforms>,
+    transforms: Option<Transforms>,
     class: Class,
     records: Records,
 ) -> Result<(), NotStored> {
-    let chunks = loop {
-        let Some(current) = transforms else { break vec![records] };
+    let chunks = transform(backend, transforms, records).await?;
+    try_join_all(chunks.into_iter().map(|records| submit(backend, class, records))).await.map(drop)
+}
+
+async fn transform(
+    backend: &dyn Backend,
+    mut transforms: Option<Transforms>,
+    records: Records,
+) -> Result<Vec<Records>, NotStored> {
+    loop {
+        let Some(current) = transforms else { return Ok(vec![records]) };
         match backend.ingest().transform(current.clone(), records.clone()).await {
-            Ok(transformed) => break transformed.chunks,
+            Ok(transformed) => return Ok(transformed.chunks),
             Err(Refusal::Busy { retry_after_ms, .. }) => {
                 wait::before_retry(Duration::from_millis(retry_after_ms)).await
             }
@@ -87,8 +111,7 @@ pub(super) async fn submit_through(
             }
         }
         transforms = current.reloaded(&backend.ingest().sources());
-    };
-    try_join_all(chunks.into_iter().map(|records| submit(backend, class, records))).await.map(drop)
+    }
 }
 
 /// Retries until the records are accepted. Fails only if they never will be.

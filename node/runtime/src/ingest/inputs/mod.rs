@@ -14,6 +14,7 @@ pub(crate) mod reverse_dns;
 mod rollout;
 pub mod scrubbed;
 mod state;
+mod stored_lines;
 mod switch;
 mod threat_feeds;
 pub mod trace;
@@ -42,9 +43,11 @@ use self::plugins::PluginInputs;
 use self::reverse_dns::Names;
 use self::rollout::Progress;
 pub(crate) use self::state::InputState;
+pub(crate) use self::stored_lines::StoredLines;
 use self::switch::Selection;
 use crate::alerts::state::AlertState;
 use crate::base::clock;
+use crate::base::data_dir::POSITIONS_DIR;
 use crate::base::defaults;
 use crate::base::endpoint::Surroundings;
 use crate::base::os::files::FileVersion;
@@ -58,8 +61,6 @@ use crate::ingest::fleet::FleetService;
 
 /// Timeout for storing what listeners have read at shutdown, and for storing stage summaries.
 const TIME_LIMIT: Duration = Duration::from_secs(3);
-/// Subdirectory of the data directory that stores the read positions in files.
-const POSITIONS: &str = "positions";
 
 /// The warning about changed settings that cannot be reloaded.
 const NEEDS_RESTART: &str = "settings other than `sources`, `pipeline`, `plugins`, `scrape`, `forwarders`, \
@@ -119,6 +120,7 @@ pub(crate) struct Opening<'a> {
     pub(crate) scraping: Scraping,
     pub(crate) forwarding: Forwarding,
     pub(crate) host: HostInput,
+    pub(crate) stored_lines: StoredLines,
     pub(crate) backend: &'a Arc<dyn Backend>,
     /// Serves the additional HTTP sockets.
     pub(crate) server: &'a Server,
@@ -161,6 +163,7 @@ impl Inputs {
             forwarding,
             fleet,
             host,
+            stored_lines,
             backend,
             server,
             tls,
@@ -188,8 +191,8 @@ impl Inputs {
         sockets.serve_status_pages(status_pages).await?;
         let shared = Arc::clone(shared);
         let backend = Arc::clone(backend);
-        let node_intake = Arc::new(NodeIntake(Arc::clone(&backend)));
-        let positions = settings.data_dir.join(POSITIONS);
+        let node_intake = Arc::new(NodeIntake { backend: Arc::clone(&backend), stored_lines });
+        let positions = settings.data_dir.join(POSITIONS_DIR);
         let listeners = vigil_ingest_tokio::start(&Sources::usual(), node_intake, &positions)
             .await
             .map_err(InputError::Listeners)?;

@@ -15,10 +15,9 @@ use vigil_os::Durability;
 use vigil_settings::Settings;
 
 use crate::base::clock;
+use crate::base::data_dir::THREAT_LISTS_DIR;
 use crate::base::task::spawn;
 
-/// Subdirectory of the data directory that has the copies.
-const DIRECTORY: &str = "threat-lists";
 const TIME_LIMIT: Duration = Duration::from_secs(120);
 const RETRY_AFTER: Duration = Duration::from_secs(300);
 /// The pause after an answer that was of no use. Publishers block clients that download more often.
@@ -118,7 +117,10 @@ impl Subscription {
             url: url.to_owned(),
             every: Duration::MAX,
             lists: Vec::new(),
-            copy: settings.data_dir.join(DIRECTORY).join(Hash::of("vigil threat list v1", url.as_bytes()).to_hex()),
+            copy: settings
+                .data_dir
+                .join(THREAT_LISTS_DIR)
+                .join(Hash::of("vigil threat list v1", url.as_bytes()).to_hex()),
             outbound: settings.outbound.clone(),
             progress: Mutex::default(),
         }

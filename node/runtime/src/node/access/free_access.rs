@@ -11,13 +11,10 @@ use parking_lot::Mutex;
 use vigil_crdt::control::Control;
 
 use crate::base::cluster::peer_status::PeerRows;
+use crate::base::data_dir::CREDENTIALS_REQUIRED_FILE;
 use crate::base::os::files::write_private;
 use crate::base::subsystem::Foundation;
 use crate::base::worker::{Next, Outcome, Worker};
-
-/// In the data directory, once there are credentials. It holds the id of their cluster, so that it has no effect after
-/// the node has left that.
-const FILE: &str = "credentials-required";
 
 pub(super) struct FreeAccess {
     rows: Arc<PeerRows>,
@@ -30,7 +27,7 @@ pub(super) struct FreeAccess {
 
 impl FreeAccess {
     pub(super) fn open(foundation: &Foundation) -> FreeAccess {
-        let path = foundation.settings.data_dir.join(FILE);
+        let path = foundation.settings.data_dir.join(CREDENTIALS_REQUIRED_FILE);
         let is_marked = match std::fs::read_to_string(&path) {
             Ok(cluster) => cluster.trim() == foundation.identity.home.cluster.to_string(),
             Err(error) => error.kind() != ErrorKind::NotFound,

@@ -17,13 +17,12 @@ use vigil_model::Backoff;
 use vigil_os::Durability;
 
 use crate::base::cluster::identity::random;
+use crate::base::data_dir::{RECOVERY_ANSWER_FILE, RECOVERY_REQUEST_FILE};
 use crate::base::os::files::{read_secrets, write_private};
 use crate::base::subsystem::Tasks;
 use crate::base::wait;
 use crate::base::worker::{Next, Outcome, Plan, Worker};
 
-const REQUEST_FILE: &str = "recovery.request";
-const ANSWER_FILE: &str = "recovery.answer";
 const REQUEST_BYTES_MAX: u64 = 4_096;
 /// How often the node looks for a request.
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
@@ -73,7 +72,7 @@ pub fn request_recovery(dir: &Path, order: RecoveryOrder, timeout: Duration) -> 
         }
         let waited = begun.elapsed();
         // Of command and node, the one that removes the request decides whether it counts.
-        if waited >= timeout.min(TAKE_TIMEOUT) && fs::remove_file(dir.join(REQUEST_FILE)).is_ok() {
+        if waited >= timeout.min(TAKE_TIMEOUT) && fs::remove_file(dir.join(RECOVERY_REQUEST_FILE)).is_ok() {
             return Err(RecoveryError::NotTaken(dir.to_owned()));
         }
         if waited >= timeout {
@@ -85,16 +84,22 @@ pub fn request_recovery(dir: &Path, order: RecoveryOrder, timeout: Duration) -> 
 /// The request appears complete and locked. It stays locked while the returned file is open.
 fn place_request(dir: &Path, request: &Request) -> io::Result<File> {
     let draft = dir.join(format!("recovery.{:016x}", request.id));
-    vigil_os::replace_through(&dir.join(REQUEST_FILE), &draft, vigil_os::PRIVATE, Durability::Volatile, |file| {
-        // The node must be able to read what the superuser has written.
-        file.set_permissions(Permissions::from_mode(0o644))?;
-        file.write_all(&serde_json::to_vec(request)?)?;
-        file.lock()
-    })
+    vigil_os::replace_through(
+        &dir.join(RECOVERY_REQUEST_FILE),
+        &draft,
+        vigil_os::PRIVATE,
+        Durability::Volatile,
+        |file| {
+            // The node must be able to read what the superuser has written.
+            file.set_permissions(Permissions::from_mode(0o644))?;
+            file.write_all(&serde_json::to_vec(request)?)?;
+            file.lock()
+        },
+    )
 }
 
 fn collect_answer(dir: &Path, id: u64) -> io::Result<Option<Answer>> {
-    let path = dir.join(ANSWER_FILE);
+    let path = dir.join(RECOVERY_ANSWER_FILE);
     let text = match read_secrets(&path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         read => read?,
@@ -120,9 +125,9 @@ struct Watcher {
 
 impl Worker for Watcher {
     async fn round(&mut self) -> Outcome {
-        let answer_path = self.dir.join(ANSWER_FILE);
+        let answer_path = self.dir.join(RECOVERY_ANSWER_FILE);
         discard_if_old(&answer_path);
-        match take_request(&self.dir.join(REQUEST_FILE)) {
+        match take_request(&self.dir.join(RECOVERY_REQUEST_FILE)) {
             Ok(Some((request, uid))) => {
                 let answer = Answer { id: request.id, result: self.server.recover_admin(&request.order, uid).await };
                 write_private(&answer_path, &serde_json::to_string(&answer)?)?;

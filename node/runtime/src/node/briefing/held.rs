@@ -18,6 +18,7 @@ use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
+use crate::base::data_dir::BRIEFING_DIR;
 use crate::base::encryption::Notes;
 use crate::base::subsystem::Foundation;
 
@@ -59,7 +60,7 @@ struct Contact {
 
 impl Briefing {
     pub(crate) fn open(foundation: &Foundation, cipher: Option<Arc<dyn Cipher>>) -> Arc<Briefing> {
-        let notes = Notes::new(foundation.settings.data_dir.join("briefing"), cipher);
+        let notes = Notes::new(foundation.settings.data_dir.join(BRIEFING_DIR), cipher);
         // A file that cannot be read is fetched again.
         let bytes = notes.read(&path(&notes)).and_then(|text| BASE64.decode(text.as_bytes()).ok());
         let held: Held = bytes.and_then(|bytes| postcard::from_bytes(&bytes).ok()).unwrap_or_default();

@@ -16,9 +16,8 @@ use parking_lot::Mutex;
 use vigil_model::Hash;
 
 use crate::base::cluster::software::VERSION;
+use crate::base::data_dir::UNFINISHED_DOCUMENTS_FILE;
 
-/// Its first line is the version of the program. Each other has a fingerprint, a step and the unfinished attempts.
-const FILE: &str = "unfinished-documents";
 /// Fewer than the five starts after which systemd gives up.
 const ATTEMPTS_MAX: u32 = 3;
 const DOMAIN: &str = "vigil 2026 unfinished document";
@@ -29,7 +28,7 @@ static GUARD: OnceLock<Guard> = OnceLock::new();
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "it is set aside, because this node crashed while reading it; edit it, or to try again, stop the node and delete \
-     `{FILE}` in its data directory"
+     `{UNFINISHED_DOCUMENTS_FILE}` in its data directory"
 )]
 pub(crate) struct SetAside;
 
@@ -84,7 +83,7 @@ struct State {
 
 impl Guard {
     fn open(data_dir: &Path) -> Guard {
-        let mut state = State { path: data_dir.join(FILE), ..State::default() };
+        let mut state = State { path: data_dir.join(UNFINISHED_DOCUMENTS_FILE), ..State::default() };
         let left = std::fs::read_to_string(&state.path).unwrap_or_default();
         // Another release may have mended the parser.
         for line in left.strip_prefix(&format!("{VERSION}\n")).unwrap_or_default().lines() {
@@ -166,8 +165,8 @@ mod tests {
     fn crash_in(dir: &Path, text: &str) {
         let guard = Guard::open(dir);
         guard.read("title", text, || ()).unwrap();
-        let left = guard.read("rule", text, || std::fs::read(dir.join(FILE)).unwrap()).unwrap();
-        std::fs::write(dir.join(FILE), left).unwrap();
+        let left = guard.read("rule", text, || std::fs::read(dir.join(UNFINISHED_DOCUMENTS_FILE)).unwrap()).unwrap();
+        std::fs::write(dir.join(UNFINISHED_DOCUMENTS_FILE), left).unwrap();
     }
 
     #[test]

@@ -13,6 +13,9 @@ pub enum BackupError {
         path: PathBuf,
         source: std::io::Error,
     },
+    /// A bucket cannot be used. That says nothing about the backups in it.
+    #[error("{path}: {why}")]
+    Bucket { path: PathBuf, why: String },
     /// A copy differs from its source.
     #[error("{0} does not read back as it was written; is the disk healthy?")]
     Torn(PathBuf),
@@ -43,6 +46,11 @@ pub enum BackupError {
 }
 
 impl BackupError {
+    /// Wraps the error of a reader, which may be one of a bucket.
+    pub(super) fn unreadable(path: &Path, error: std::io::Error) -> BackupError {
+        error.downcast().unwrap_or_else(|error| BackupError::file("read", path, error))
+    }
+
     /// Wraps an I/O error on a file.
     pub(super) fn file(verb: &'static str, path: &Path, source: std::io::Error) -> BackupError {
         BackupError::File { verb, path: path.to_owned(), source }

@@ -1,5 +1,6 @@
 //! File operations for backups: hashing, copying and durable writes.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
@@ -13,29 +14,36 @@ const PIECE_BYTES: usize = 1 << 20;
 
 /// Returns the hash and length of a file.
 pub(super) fn hash(path: &Path) -> Result<(Hash, u64), BackupError> {
-    copy_into(path, &mut std::io::sink(), path)
+    hash_of(open(path)?, path)
+}
+
+/// Returns the hash and length of what a reader has. `path` names it in errors.
+pub(super) fn hash_of(reader: impl Read, path: &Path) -> Result<(Hash, u64), BackupError> {
+    copy_into(reader, path, &mut std::io::sink(), path)
+}
+
+pub(super) fn open(path: &Path) -> Result<File, BackupError> {
+    File::open(path).map_err(|error| BackupError::file("read", path, error))
 }
 
 /// Copies to a new file that only its owner can read, durable on return. Returns the hash and length of the data read.
-pub(super) fn copy(from: &Path, to: &Path) -> Result<(Hash, u64), BackupError> {
+pub(super) fn copy(reader: impl Read, from: &Path, to: &Path) -> Result<(Hash, u64), BackupError> {
     let mut options = fs::OpenOptions::new();
     options.write(true).create_new(true);
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     let mut file = options.open(to).map_err(|error| BackupError::file("write", to, error))?;
-    let read = copy_into(from, &mut file, to)?;
+    let read = copy_into(reader, from, &mut file, to)?;
     file.sync_all().map_err(|error| BackupError::file("sync", to, error))?;
     Ok(read)
 }
 
-fn copy_into(from: &Path, out: &mut impl Write, to: &Path) -> Result<(Hash, u64), BackupError> {
-    let unreadable = |error: std::io::Error| BackupError::file("read", from, error);
-    let mut file = File::open(from).map_err(unreadable)?;
+fn copy_into(mut reader: impl Read, from: &Path, out: &mut impl Write, to: &Path) -> Result<(Hash, u64), BackupError> {
     let mut hasher = blake3::Hasher::new();
     let mut length = 0;
     let mut piece = vec![0; PIECE_BYTES];
     loop {
-        let read = file.read(&mut piece).map_err(unreadable)?;
+        let read = reader.read(&mut piece).map_err(|error| BackupError::unreadable(from, error))?;
         if read == 0 {
             return Ok((Hash(*hasher.finalize().as_bytes()), length));
         }
@@ -46,12 +54,18 @@ fn copy_into(from: &Path, out: &mut impl Write, to: &Path) -> Result<(Hash, u64)
 }
 
 /// Writes a new file, durable on return.
-pub(super) fn write(path: &Path, text: &str) -> Result<(), BackupError> {
-    let written = File::create_new(path).and_then(|mut file| {
-        file.write_all(text.as_bytes())?;
-        file.sync_all()
-    });
-    written.map_err(|error| BackupError::file("write", path, error))
+pub(super) fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), BackupError> {
+    copy(content.as_ref(), path, path).map(drop)
+}
+
+pub(super) fn make_parent(file: &Path) -> Result<(), BackupError> {
+    file.parent().map_or(Ok(()), make_dir)
+}
+
+/// Syncs the directories below `root` that these files lie in.
+pub(super) fn sync_parents<'f>(root: &Path, files: impl Iterator<Item = &'f str>) -> Result<(), BackupError> {
+    let parents: BTreeSet<&Path> = files.flat_map(|file| Path::new(file).ancestors().skip(1)).collect();
+    parents.into_iter().try_for_each(|parent| sync_dir(&root.join(parent)))
 }
 
 /// Creates a directory and its parents, accessible only to the owner.
@@ -92,7 +106,7 @@ pub(super) fn below(dir: &Path) -> Result<Vec<String>, BackupError> {
 }
 
 /// Removes a directory recursively, if it exists.
-pub(crate) fn remove_dir(path: &Path) -> Result<(), BackupError> {
+pub(super) fn remove_dir(path: &Path) -> Result<(), BackupError> {
     match fs::remove_dir_all(path) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(BackupError::file("remove", path, error)),
         _ => Ok(()),

@@ -5,7 +5,6 @@
 //! file of its own, because earlier releases take a file that is not listed for damage.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::ops::Range;
 use std::path::Path;
 
@@ -16,7 +15,7 @@ use vigil_backend::KnownErasure;
 use vigil_crdt::LogHead;
 use vigil_model::{Class, ClassSet, Hash, NodeId};
 
-use super::{BackupError, Extent, files};
+use super::{BackupError, Extent};
 use crate::crdt::retention::floor;
 
 /// File name of the manifest.
@@ -26,7 +25,7 @@ pub(super) const HASH_FILE: &str = "manifest.blake3";
 /// The format version that this program writes and reads.
 const FORMAT: u32 = 1;
 /// Maximum size of a manifest, enough for about a million files.
-const BYTES_MAX: u64 = 128 << 20;
+pub(super) const BYTES_MAX: u64 = 128 << 20;
 const SIGNATURE_DOMAIN: &str = "vigil backup manifest v1";
 
 /// Describes the contents of a backup.
@@ -40,7 +39,7 @@ pub struct Manifest {
     pub made: String,
     /// The node's public key.
     pub node: String,
-    /// The signature by that key, in hex, which [`Manifest::load`] has checked. Earlier releases did not sign.
+    /// The signature by that key, in hex, which [`Manifest::parse`] has checked. Earlier releases did not sign.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signature: Option<String>,
     /// The node's name.
@@ -136,12 +135,6 @@ impl Manifest {
         self.files.iter().any(|file| file.path == path)
     }
 
-    /// Returns the first file that is missing from a backup or has the wrong length. Does not read file contents.
-    pub fn lost_file(&self, dir: &Path) -> Option<&str> {
-        let length = |file: &FileRow| Some(fs::metadata(files::inside(dir, &file.path)?).ok()?.len());
-        self.files.iter().find(|file| length(file) != Some(file.bytes)).map(|file| file.path.as_str())
-    }
-
     /// Returns the id of the node that has signed the manifest, if it is signed.
     pub fn signer(&self) -> Option<&str> {
         self.signature.as_ref().map(|_| self.node.as_str())
@@ -151,35 +144,28 @@ impl Manifest {
         serde_json::to_string_pretty(self).expect("plain data") + "\n"
     }
 
-    /// Signs the manifest, and writes it and its hash into a backup.
-    pub(super) fn save(&mut self, dir: &Path, key: &SigningKey) -> Result<(), BackupError> {
+    /// Signs the manifest. Returns the names and texts of its two files, in the order in which they must be written.
+    pub(super) fn sign(&mut self, key: &SigningKey) -> [(&'static str, String); 2] {
         self.signature = Some(blank_signature());
         let signature = key.sign(&Hash::of(SIGNATURE_DOMAIN, self.text().as_bytes()).0);
         self.signature = Some(HEXLOWER.encode(&signature.to_bytes()));
         let text = self.text();
         let hash = Hash(*blake3::hash(text.as_bytes()).as_bytes()).to_hex() + "\n";
-        for (file, text) in [(FILE, text), (HASH_FILE, hash)] {
-            files::write(&dir.join(file), &text)?;
-        }
-        files::sync_dir(dir)
+        [(HASH_FILE, hash), (FILE, text)]
     }
 
-    /// Reads the manifest and verifies its hash, and its signature if it has one.
-    pub fn load(dir: &Path) -> Result<Manifest, BackupError> {
-        let path = dir.join(FILE);
-        let wrong = |why: String| BackupError::Manifest { path: path.clone(), why };
-        let unreadable = |error: std::io::Error| BackupError::file("read", &path, error);
-        if fs::metadata(&path).map_err(unreadable)?.len() > BYTES_MAX {
+    /// Parses the text of the manifest of the backup `dir`. Verifies its hash, and its signature if it has one.
+    pub(super) fn parse(dir: &Path, text: &[u8], hash: &[u8]) -> Result<Manifest, BackupError> {
+        let wrong = |why: String| BackupError::Manifest { path: dir.join(FILE), why };
+        if text.len() as u64 > BYTES_MAX {
             return Err(wrong("it is too long".to_owned()));
         }
-        let text = fs::read(&path).map_err(unreadable)?;
-        let hash = fs::read_to_string(dir.join(HASH_FILE)).ok().and_then(|text| Hash::from_hex(text.trim()));
-        if hash != Some(Hash(*blake3::hash(&text).as_bytes())) {
+        if Hash::from_hex(String::from_utf8_lossy(hash).trim()) != Some(Hash(*blake3::hash(text).as_bytes())) {
             return Err(wrong(format!("its hash is not the one in {HASH_FILE}")));
         }
-        let manifest: Manifest = serde_json::from_slice(&text).map_err(|error| wrong(error.to_string()))?;
+        let manifest: Manifest = serde_json::from_slice(text).map_err(|error| wrong(error.to_string()))?;
         match manifest.format {
-            FORMAT if manifest.signature.as_ref().is_some_and(|it| !is_signed(&text, &manifest.node, it)) => {
+            FORMAT if manifest.signature.as_ref().is_some_and(|it| !is_signed(text, &manifest.node, it)) => {
                 Err(wrong("it was changed after its node signed it".to_owned()))
             }
             FORMAT => Ok(manifest),

@@ -3,18 +3,19 @@
 use std::fs::{self};
 use std::path::{Path, PathBuf};
 
-use super::manifest::Manifest;
-use super::{BackupError, HOME_FILE, KEY_FILE, LAST_FILE, Verifier, files};
-use crate::base::data_dir::{CLOSED_FILE, LOG_DIR, MODELS_DIR, RESTORED_FILE, is_in_use};
+use ed25519_dalek::SigningKey;
 
-/// Directory of the log until it is fully restored. A node refuses to start while it exists, because it would start as
-/// a new node.
-const UNFINISHED: &str = "log.restoring";
+use super::manifest::{FileRow, Manifest};
+use super::stage::{ENCRYPTED, decrypt};
+use super::{Backup, BackupError, Verifier, files};
+use crate::base::data_dir::{
+    CLOSED_FILE, HOME_FILE, KEY_FILE, LAST_BACKUP_FILE, LOG_DIR, RESTORED_FILE, RESTORING_DIR, is_in_use,
+};
 
 /// Returns whether a restore into this directory was interrupted or is still running. Earlier releases started a new
 /// node next to such leftovers; that node has a log and may keep running.
 pub fn is_unfinished(dir: &Path) -> bool {
-    dir.join(UNFINISHED).is_dir() && !dir.join(LOG_DIR).join("FORMAT").is_file()
+    dir.join(RESTORING_DIR).is_dir() && !dir.join(LOG_DIR).join("FORMAT").is_file()
 }
 
 /// The result of a restore.
@@ -28,59 +29,76 @@ pub struct Restored {
     pub bytes: u64,
 }
 
-/// Restores the backup in `from` to the data directory `to`. Verifies everything before writing the first byte. `key`
-/// is a file with the node's key, for a backup that lacks it.
+/// Restores a backup to the data directory `to`. `key` is the node's key and its file, for a backup that lacks it.
+///
+/// A backup in a directory is verified before the first byte is written. One in a bucket is downloaded only once, and
+/// verified meanwhile.
 pub fn restore(
-    from: &Path,
+    backup: &Backup,
     manifest: &Manifest,
     to: &Path,
-    key: Option<&Path>,
+    key: Option<(&SigningKey, &Path)>,
     mut on_progress: impl FnMut(u64),
 ) -> Result<Restored, BackupError> {
-    let leftovers = leftovers(to, manifest, key)?;
-    let damaged = Verifier::default().verify(from, manifest, &mut on_progress)?;
-    if !damaged.is_empty() {
-        let named: Vec<String> = damaged.iter().map(ToString::to_string).collect();
-        return Err(BackupError::Damaged(named.join("; ")));
+    let key_file = key.map(|(_, file)| file);
+    let leftovers = leftovers(to, manifest, key_file)?;
+    if backup.bucket.is_none() {
+        let damaged = Verifier::default().verify(backup, manifest, &mut on_progress)?;
+        if !damaged.is_empty() {
+            return Err(BackupError::Damaged(Vec::from_iter(damaged.iter().map(ToString::to_string)).join("; ")));
+        }
     }
     for path in leftovers {
         fs::remove_file(&path).map_err(|error| BackupError::file("remove", &path, error))?;
     }
-    files::make_dir(to)?;
-    let draft = to.join(UNFINISHED);
+    let draft = to.join(RESTORING_DIR);
     files::make_dir(&draft)?;
-    let models = to.join(MODELS_DIR);
-    files::make_dir(&models)?;
+
     let identity = manifest.identity || key.is_some();
     let mut restored = Restored { identity, files: 0, bytes: 0 };
-    for row in manifest.files.iter().filter(|row| identity || row.path != HOME_FILE) {
-        let source = files::inside(from, &row.path).expect("it was verified");
-        let target = match row.path.strip_prefix("log/") {
-            Some(name) => draft.join(name),
-            None => to.join(&row.path),
-        };
-        let (hash, _) = files::copy(&source, &target)?;
+    let is_wanted = |row: &&FileRow| identity || row.path != HOME_FILE && !row.path.ends_with(ENCRYPTED);
+    let mut names = Vec::new();
+    for row in manifest.files.iter().filter(is_wanted) {
+        let name = row.path.strip_prefix("log/").map_or_else(|| row.path.clone(), |it| format!("{RESTORING_DIR}/{it}"));
+        let target = files::inside(to, &name);
+        let target = target.ok_or_else(|| BackupError::Damaged(format!("{name}: it lies outside of the backup")))?;
+        files::make_parent(&target)?;
+        let (hash, _) = files::copy(backup.read(manifest, row)?, &backup.path.join(&row.path), &target)?;
         if hash.to_hex() != row.blake3 {
-            return Err(BackupError::Torn(target));
+            return Err(BackupError::Damaged(format!("{}: its contents do not match the manifest", row.path)));
+        }
+        if let Some(((key, _), plain_name)) = key.zip(name.strip_suffix(ENCRYPTED)) {
+            decrypt_file(&target, key, plain_name)?;
         }
         restored.files += 1;
         restored.bytes += row.bytes;
         on_progress(row.bytes);
+        names.push(name);
     }
-    if let Some(key) = key {
-        files::copy(key, &to.join(KEY_FILE))?;
+
+    if let Some(file) = key_file {
+        files::copy(files::open(file)?, file, &to.join(KEY_FILE))?;
     }
-    files::write(&to.join(RESTORED_FILE), &format!("{}\n", manifest.made))?;
+    files::write(&to.join(RESTORED_FILE), format!("{}\n", manifest.made))?;
     // A restore knows no settings. The mark has no effect without `bootstrap.closed`.
     files::write(&to.join(CLOSED_FILE), "")?;
-    let backup = from.canonicalize().map_err(|error| BackupError::file("read", from, error))?;
-    files::write(&to.join(LAST_FILE), &format!("{}\n", backup.display()))?;
-    files::sync_dir(&models)?;
-    files::sync_dir(&draft)?;
+    // The URL of a bucket is no path of this machine.
+    let place = backup.path.canonicalize().unwrap_or_else(|_| backup.path.clone());
+    files::write(&to.join(LAST_BACKUP_FILE), format!("{}\n", place.display()))?;
+    files::sync_parents(to, names.iter().map(String::as_str))?;
     let log = to.join(LOG_DIR);
     fs::rename(&draft, &log).map_err(|error| BackupError::file("name", &log, error))?;
     files::sync_dir(to)?;
     Ok(restored)
+}
+
+/// Replaces a file that is encrypted with the node's key by the file `name` beside it.
+fn decrypt_file(path: &Path, key: &SigningKey, name: &str) -> Result<(), BackupError> {
+    let encrypted = fs::read(path).map_err(|error| BackupError::file("read", path, error))?;
+    let plain = decrypt(key, name, &encrypted);
+    let plain = plain.ok_or_else(|| BackupError::Damaged(format!("{name}: the node's key does not decrypt it")))?;
+    files::write(&path.with_file_name(name), plain)?;
+    fs::remove_file(path).map_err(|error| BackupError::file("remove", path, error))
 }
 
 /// Returns the files left by an interrupted restore. Fails if the directory holds anything else.
@@ -95,9 +113,10 @@ fn leftovers(dir: &Path, manifest: &Manifest, key: Option<&Path>) -> Result<Vec<
             key.canonicalize().ok() != here.canonicalize().ok() && fs::read(key).ok() == fs::read(&here).ok()
         };
         let is_ours = |name: &String| {
-            Path::new(name).starts_with(UNFINISHED)
+            Path::new(name).starts_with(RESTORING_DIR)
                 || (!Path::new(name).starts_with(LOG_DIR) && manifest.has(name))
-                || [RESTORED_FILE, CLOSED_FILE, LAST_FILE].contains(&name.as_str())
+                || manifest.has(&format!("{name}{ENCRYPTED}"))
+                || [RESTORED_FILE, CLOSED_FILE, LAST_BACKUP_FILE].contains(&name.as_str())
                 || (name == KEY_FILE && key.is_some_and(is_copy))
         };
         let names = files::below(dir)?;
@@ -118,7 +137,7 @@ mod tests {
         let place = tempfile::tempdir().expect("a place for tests");
         let dir = place.path();
         assert!(!is_unfinished(dir));
-        fs::create_dir(dir.join(UNFINISHED)).expect("writable");
+        fs::create_dir(dir.join(RESTORING_DIR)).expect("writable");
         assert!(is_unfinished(dir));
         fs::create_dir(dir.join(LOG_DIR)).expect("writable");
         assert!(is_unfinished(dir), "a node that never wrote anything has no events to lose");

@@ -1,9 +1,8 @@
-//! Writes a backup into a temporary directory, which is renamed only once it is complete and verified.
+//! Copies a staged backup to its directory or bucket, where it gets its name only once it is complete and verified.
 //!
-//! The files of events and models are immutable, so those that an earlier backup in the directory has (by hash and
-//! length) are hard-linked.
+//! The files of events and models are immutable. Those that an earlier backup has (by hash and length) are shared with it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,10 +10,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use ed25519_dalek::SigningKey;
 use vigil_model::{Hash, Timestamp};
 
-use super::list::list;
+use super::bucket::{self, Bucket};
 use super::manifest::{FileRow, Manifest};
-use super::{BackupError, Stamp, files};
-use crate::base::data_dir::{LOG_DIR, MODELS_DIR};
+use super::{Backup, BackupError, Stamp, Stores, files};
+use crate::base::data_dir::MODELS_DIR;
 
 /// How many names a backup tries, each a millisecond earlier than the last.
 const NAMES_TRIED_MAX: i64 = 1_000;
@@ -32,25 +31,12 @@ pub(crate) struct Progress {
     pub(crate) bytes_done: AtomicU64,
 }
 
-/// A file to back up besides the log.
-#[derive(Clone, Debug)]
-pub(crate) struct Extra {
-    /// Source path.
-    pub(crate) from: PathBuf,
-    /// File name in the backup.
-    pub(crate) name: &'static str,
-}
-
 /// A backup to write.
-#[derive(Debug)]
 pub(crate) struct Job<'a> {
-    /// An immutable checkpoint of the log.
-    pub(crate) log: &'a Path,
-    /// The node's directory of model files, which may be missing.
-    pub(crate) models: &'a Path,
-    /// Additional files; missing ones are skipped.
-    pub(crate) extras: Vec<Extra>,
-    /// The directory that holds the backups.
+    /// The directory with all its files, which no longer change.
+    pub(crate) stage: &'a Path,
+    pub(crate) stores: &'a Stores,
+    /// The directory or bucket that holds the backups.
     pub(crate) dest: &'a Path,
     /// The last backup of this same store, or the one that it was restored from. Other backups may be from a store that
     /// diverged before a restore and used the same names for different files.
@@ -66,7 +52,7 @@ pub(crate) struct Job<'a> {
 /// A completed backup.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Written {
-    /// Directory of the backup.
+    /// The directory or URL of the backup.
     pub(crate) path: PathBuf,
     pub(crate) manifest: Manifest,
     /// Bytes that no earlier backup had.
@@ -80,84 +66,110 @@ pub(crate) struct Written {
 type Earlier = BTreeMap<(String, u64), PathBuf>;
 
 impl Job<'_> {
-    /// Writes the backup, after removing the leftovers of interrupted ones.
     pub(crate) fn write(mut self, progress: &Progress) -> Result<Written, BackupError> {
+        let names = files::below(self.stage)?;
+        let length = |name: &String| fs::metadata(self.stage.join(name)).map_or(0, |data| data.len());
+        progress.files.store(names.len() as u64, Ordering::Relaxed);
+        progress.bytes.store(names.iter().map(length).sum(), Ordering::Relaxed);
+        let (path, new_bytes) = match self.stores.bucket(self.dest)? {
+            Some(bucket) => self.upload(&bucket, names, progress)?,
+            None => self.write_directory(names, progress)?,
+        };
+        let previous = self.previous.and_then(|previous| self.stores.open(&previous).and_then(|it| it.manifest).ok());
+        let changed = previous.map_or_else(Vec::new, |previous| changed(&previous, &self.manifest));
+        Ok(Written { path, manifest: self.manifest, new_bytes, changed })
+    }
+
+    /// Lists each file in the manifest once `add` has added it. Returns the bytes that no earlier backup had.
+    fn add_files(
+        &mut self,
+        names: Vec<String>,
+        progress: &Progress,
+        mut add: impl FnMut(&Path, String) -> Result<(FileRow, Novelty), BackupError>,
+    ) -> Result<u64, BackupError> {
+        let mut new_bytes = 0;
+        for name in names {
+            let (row, novelty) = add(&self.stage.join(&name), name)?;
+            progress.files_done.fetch_add(1, Ordering::Relaxed);
+            progress.bytes_done.fetch_add(row.bytes, Ordering::Relaxed);
+            new_bytes += if novelty == Novelty::New { row.bytes } else { 0 };
+            self.manifest.files.push(row);
+        }
+        Ok(new_bytes)
+    }
+
+    /// Removes the leftovers of interrupted backups first.
+    fn write_directory(&mut self, names: Vec<String>, progress: &Progress) -> Result<(PathBuf, u64), BackupError> {
         files::make_dir(self.dest)?;
         let ours = format!(".part-{}-", self.manifest.node);
         for name in files::names(self.dest)?.iter().filter(|name| name.starts_with(&ours)) {
             files::remove_dir(&self.dest.join(name))?;
         }
         let part = self.dest.join(format!("{ours}{}", Stamp::of(self.began).as_str()));
-        let new_bytes = self.write_files(&part, progress).inspect_err(|_| {
+        let new_bytes = self.write_files(&part, names, progress).inspect_err(|_| {
             // Report the original error; the next backup removes whatever remains.
             let _ = files::remove_dir(&part);
         })?;
         let path = give_name(&part, self.began)?;
         files::sync_dir(self.dest)?;
-        let previous = self.previous.and_then(|previous| Manifest::load(&previous).ok());
-        let changed = previous.map_or_else(Vec::new, |previous| changed(&previous, &self.manifest));
-        Ok(Written { path, manifest: self.manifest, new_bytes, changed })
+        Ok((path, new_bytes))
     }
 
-    fn write_files(&mut self, part: &Path, progress: &Progress) -> Result<u64, BackupError> {
-        files::make_dir(&part.join(LOG_DIR))?;
-        let earlier = earlier(self.dest)?;
-        let log = files::below(self.log)?;
-        let work: Vec<(PathBuf, String)> =
-            log.into_iter().map(|name| (self.log.join(&name), format!("{LOG_DIR}/{name}"))).collect();
-        self.announce(&work, progress);
-        // They come first, as close to the checkpoint as possible.
-        let mut new_bytes = self.write_models(part, &earlier)?;
-        for (from, path) in work {
-            let (row, known) = place(&from, &part.join(&path), path, &earlier)?;
-            progress.files_done.fetch_add(1, Ordering::Relaxed);
-            progress.bytes_done.fetch_add(row.bytes, Ordering::Relaxed);
-            new_bytes += if known { 0 } else { row.bytes };
-            self.manifest.files.push(row);
+    fn write_files(&mut self, part: &Path, names: Vec<String>, progress: &Progress) -> Result<u64, BackupError> {
+        let earlier = earlier(&self.stores.list(self.dest)?);
+        let new_bytes = self.add_files(names, progress, |from, name| place(from, &part.join(&name), name, &earlier))?;
+        for (name, text) in self.manifest.sign(self.key) {
+            files::write(&part.join(name), text)?;
         }
-        for extra in self.extras.iter().filter(|extra| extra.from.is_file()) {
-            let row = copied(&extra.from, &part.join(extra.name), extra.name.to_owned())?;
-            new_bytes += row.bytes;
-            self.manifest.files.push(row);
-        }
-        self.manifest.files.sort_by(|a, b| a.path.cmp(&b.path));
-        files::sync_dir(&part.join(LOG_DIR))?;
-        self.manifest.save(part, self.key)?;
+        files::sync_parents(part, self.manifest.files.iter().map(|row| row.path.as_str()))?;
         Ok(new_bytes)
     }
 
-    /// Returns the bytes that no earlier backup had.
-    fn write_models(&mut self, part: &Path, earlier: &Earlier) -> Result<u64, BackupError> {
-        let mut names = files::names(self.models)?;
-        // A complete file is named by its hash alone.
-        names.retain(|name| Hash::from_hex(name).is_some());
-        if names.is_empty() {
-            return Ok(0);
-        }
-        let dir = part.join(MODELS_DIR);
-        files::make_dir(&dir)?;
-        let mut new_bytes = 0;
-        for name in names {
-            let from = self.models.join(&name);
-            match place(&from, &dir.join(&name), format!("{MODELS_DIR}/{name}"), earlier) {
-                Ok((row, known)) => {
-                    new_bytes += if known { 0 } else { row.bytes };
-                    self.manifest.files.push(row);
-                }
-                // The model was deleted meanwhile, and nothing of it was written.
-                Err(_) if matches!(from.try_exists(), Ok(false)) && !dir.join(&name).is_file() => {}
-                Err(error) => return Err(error),
+    fn upload(
+        &mut self,
+        bucket: &Bucket,
+        names: Vec<String>,
+        progress: &Progress,
+    ) -> Result<(PathBuf, u64), BackupError> {
+        let node = self.manifest.node.clone();
+        let stored = bucket.pieces_of(&node)?;
+        let damages: Result<Vec<_>, _> = self.stores.list(self.dest)?.iter().map(Backup::known_damage).collect();
+        // Reading every shared file each time would cost as much as a whole backup.
+        let is_trusted = damages?.iter().all(Option::is_none);
+        let new_bytes = self.add_files(names, progress, |from, path| {
+            let (hash, bytes) = files::hash(from)?;
+            let row = FileRow { path, bytes, blake3: hash.to_hex() };
+            let is_shared = bucket::has_file(&stored, &node, &row)
+                && (is_trusted || files::hash_of(bucket.download(&node, &row), from)? == (hash, bytes));
+            if is_shared {
+                return Ok((row, Novelty::Shared));
             }
-        }
-        files::sync_dir(&dir)?;
-        Ok(new_bytes)
-    }
+            bucket.upload(&node, &row, from)?;
+            Ok((row, Novelty::New))
+        })?;
 
-    fn announce(&self, work: &[(PathBuf, String)], progress: &Progress) {
-        let bytes = work.iter().filter_map(|(from, _)| fs::metadata(from).ok()).map(|data| data.len()).sum();
-        progress.files.store(work.len() as u64, Ordering::Relaxed);
-        progress.bytes.store(bytes, Ordering::Relaxed);
+        let stamp = free_name(&bucket.backups()?, self.began, &node);
+        for (name, text) in self.manifest.sign(self.key) {
+            bucket.put(&format!("{}/{name}", stamp.as_str()), text.as_bytes())?;
+        }
+        Ok((self.dest.join(stamp.as_str()), new_bytes))
     }
+}
+
+/// Names a backup in a bucket. Members that share one may begin together, and cannot claim a name atomically, so each
+/// takes the milliseconds from its id.
+fn free_name(taken: &BTreeSet<String>, began: Timestamp, node: &str) -> Stamp {
+    let of_node = node.bytes().fold(0, |sum, byte| (sum * 31 + i64::from(byte)) % 1_000);
+    let first = began.plus_millis(-(began.millis() - of_node).rem_euclid(1_000));
+    let mut names = (0..).map(|seconds| Stamp::of(first.plus_millis(seconds * 1_000)));
+    names.find(|name| !taken.contains(name.as_str())).expect("only some names are taken")
+}
+
+/// Whether an earlier backup has a file.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Novelty {
+    New,
+    Shared,
 }
 
 /// Renames a finished backup. Members that share a directory may have begun in the same millisecond.
@@ -182,9 +194,9 @@ fn changed(previous: &Manifest, made: &Manifest) -> Vec<String> {
 }
 
 /// Collects the immutable files of the existing backups.
-fn earlier(dest: &Path) -> Result<Earlier, BackupError> {
+fn earlier(backups: &[Backup]) -> Earlier {
     let mut earlier = Earlier::new();
-    for backup in list(dest)? {
+    for backup in backups {
         // Skip backups whose manifest is unreadable.
         let Ok(manifest) = &backup.manifest else { continue };
         for file in manifest.files.iter().filter(|file| is_immutable(&file.path)) {
@@ -192,7 +204,7 @@ fn earlier(dest: &Path) -> Result<Earlier, BackupError> {
             earlier.insert((file.blake3.clone(), file.bytes), path);
         }
     }
-    Ok(earlier)
+    earlier
 }
 
 /// RocksDB writes an SST file once and never changes it; its other files are small and grow.
@@ -205,10 +217,11 @@ fn is_immutable(path: &str) -> bool {
     is_sorted_file(path) || Path::new(path).starts_with(MODELS_DIR)
 }
 
-/// Adds a file to a backup. Also returns whether an earlier backup has it.
-fn place(from: &Path, to: &Path, path: String, earlier: &Earlier) -> Result<(FileRow, bool), BackupError> {
+/// Adds a file to a backup in a directory.
+fn place(from: &Path, to: &Path, path: String, earlier: &Earlier) -> Result<(FileRow, Novelty), BackupError> {
+    files::make_parent(to)?;
     if !is_immutable(&path) {
-        return Ok((copied(from, to, path)?, false));
+        return Ok((copied(from, to, path)?, Novelty::New));
     }
     let (hash, bytes) = files::hash(from)?;
     let row = FileRow { path, bytes, blake3: hash.to_hex() };
@@ -221,7 +234,7 @@ fn place(from: &Path, to: &Path, path: String, earlier: &Earlier) -> Result<(Fil
             return Err(BackupError::Torn(to.to_owned()));
         }
     }
-    Ok((row, known.is_some()))
+    Ok((row, if known.is_some() { Novelty::Shared } else { Novelty::New }))
 }
 
 /// Hard-links a file from an earlier backup, if it is still intact.
@@ -241,7 +254,7 @@ fn share(known: &Path, to: &Path, hash: &Hash) -> bool {
 
 /// Copies a file and verifies the copy by reading it back.
 fn copied(from: &Path, to: &Path, path: String) -> Result<FileRow, BackupError> {
-    let (hash, bytes) = files::copy(from, to)?;
+    let (hash, bytes) = files::copy(files::open(from)?, from, to)?;
     if files::hash(to)? != (hash, bytes) {
         return Err(BackupError::Torn(to.to_owned()));
     }
@@ -257,7 +270,7 @@ mod tests {
         let dest = tempfile::tempdir().expect("a place for tests");
         let names = [".part-a", ".part-b"].map(|part| {
             let part = dest.path().join(part);
-            fs::create_dir_all(part.join(LOG_DIR)).expect("writable");
+            fs::create_dir_all(part.join("log")).expect("writable");
             give_name(&part, Timestamp::from_millis(5)).expect("a name is free")
         });
         assert_eq!(names, ["19700101T000000.005Z", "19700101T000000.004Z"].map(|name| dest.path().join(name)));

@@ -31,7 +31,6 @@ use crate::base::worker::Signal;
 use crate::base::writing::message::CoreMessage;
 
 pub(crate) use headers::HeaderFetcher;
-pub(crate) use scrub::FILE as SCRUB_FILE;
 pub(crate) use service::Verifier;
 pub(crate) use status::AuditTracker;
 pub use status::{damage_status, walk_status};

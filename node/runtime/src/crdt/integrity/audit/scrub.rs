@@ -14,9 +14,9 @@ use super::status::{damage_status, walk_status};
 use super::{AuditTracker, Auditor};
 use crate::base::clock;
 use crate::base::clock::Instant;
+use crate::base::data_dir::SCRUB_FILE;
 use crate::base::os::cpu::of_this_thread;
 
-pub(crate) const FILE: &str = "scrub.json";
 /// Seconds of sleep per second of CPU time.
 const REST: u32 = 19;
 /// Maximum number of record bytes checked per second.
@@ -51,7 +51,7 @@ struct Saved {
 impl Scrub {
     /// Resumes from the saved progress, or starts a new pass if there is none.
     pub(super) fn load(data_dir: &Path, every: Duration, tracker: &AuditTracker, store: &dyn LogStore) -> Scrub {
-        let read = std::fs::read(data_dir.join(FILE)).ok();
+        let read = std::fs::read(data_dir.join(SCRUB_FILE)).ok();
         let saved: Option<Saved> = read.and_then(|bytes| serde_json::from_slice(&bytes).ok());
         let now = Instant::now();
         let mut scrub = Scrub { every, round: None, began: clock::now(), due: now, saved: now };
@@ -139,7 +139,9 @@ impl Scrub {
             open: tracker.open().iter().map(damage_status).collect(),
         };
         let bytes = serde_json::to_vec(&saved).expect("plain fields have a JSON form");
-        if let Err(error) = vigil_os::replace(&data_dir.join(FILE), &bytes, vigil_os::ORDINARY, Durability::Volatile) {
+        if let Err(error) =
+            vigil_os::replace(&data_dir.join(SCRUB_FILE), &bytes, vigil_os::ORDINARY, Durability::Volatile)
+        {
             tracing::debug!(%error, "cannot save the progress of the scrub");
         }
     }

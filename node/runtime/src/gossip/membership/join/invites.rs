@@ -9,10 +9,10 @@ use vigil_model::ticket::ticket_id;
 use vigil_model::{Hash, NodeId, Timestamp};
 
 use super::messages::Refused;
+use crate::base::data_dir::INVITES_FILE;
 use crate::base::error::RunError;
 use crate::base::os::files::write_private;
 
-const FILE: &str = "invites.json";
 /// Maximum number of stored tickets, including used and expired ones.
 const INVITES_MAX: usize = 1_000;
 /// How long an expired ticket is stored, so that a refusal can give the reason.
@@ -143,7 +143,7 @@ impl Invite {
 impl Invites {
     /// Loads the tickets stored in `dir`.
     pub(crate) fn load(dir: &Path) -> Result<Invites, RunError> {
-        let path = dir.join(FILE);
+        let path = dir.join(INVITES_FILE);
         let invites = match std::fs::read_to_string(&path) {
             Ok(text) => serde_json::from_str(&text).map_err(|error| RunError::Invites(path.clone(), error))?,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Vec::new(),

@@ -157,16 +157,26 @@ impl Joining {
         let active = snapshot.active_members().count();
         if active > 1 && snapshot.active(&self.identity.log.node) && !is_rejoining {
             let message = format!("this node is already in a cluster with {} others", active - 1);
-            return Err(fail(FailureKind::Conflict, "already_in_cluster", &message, "leave it first: vigil leave"));
+            let hint = match self.has_link() {
+                true => "leave it first: vigil leave",
+                false => {
+                    "if the members have new addresses, join with a ticket from `vigil invite` on one of them; to \
+                     change clusters, run `vigil leave` first"
+                }
+            };
+            return Err(fail(FailureKind::Conflict, "already_in_cluster", &message, hint));
         }
         Ok(())
     }
 
     /// Returns whether the ticket is for this node's own cluster while no member is connected.
     fn is_cut_off(&self, ticket: &Ticket) -> bool {
+        ticket.cluster == self.identity.home.cluster && ticket.inviter != self.identity.log.node && !self.has_link()
+    }
+
+    fn has_link(&self) -> bool {
         let peers = self.running.as_ref().map(|node| node.peers.snapshot());
-        let linked = peers.is_some_and(|snapshot| snapshot.peers.values().any(|peer| peer.view.link.is_some()));
-        ticket.cluster == self.identity.home.cluster && ticket.inviter != self.identity.log.node && !linked
+        peers.is_some_and(|snapshot| snapshot.peers.values().any(|peer| peer.view.link.is_some()))
     }
 
     async fn check(&self, target: &Target) -> Result<(), ClusterFailure> {

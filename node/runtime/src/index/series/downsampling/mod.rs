@@ -24,6 +24,7 @@ use super::SeriesStore;
 use crate::base::calls::Calls;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
+use crate::base::data_dir::DOWNSAMPLED_FILE;
 use crate::base::error::RunError;
 use crate::base::limits::{DOWNSAMPLED_PERIOD_MAX, NUMBERING_TIME_MAX};
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
@@ -87,7 +88,7 @@ impl Downsampling {
             calls: foundation.calls.clone(),
             runtime: foundation.runtime.clone(),
             own_log: foundation.identity.log,
-            ledger_file: foundation.settings.data_dir.join("retention.downsampled"),
+            ledger_file: foundation.settings.data_dir.join(DOWNSAMPLED_FILE),
         }
     }
 

@@ -19,11 +19,9 @@ use vigil_ingest::{Source, Sources};
 
 pub(super) use self::state::HostState;
 use super::{InputState, TIME_LIMIT};
+use crate::base::data_dir::HOST_DIR;
 use crate::base::subsystem::Foundation;
 use crate::index::series::SeriesStore;
-
-/// The subdirectory of the data directory in which the watchers remember files and logins.
-const STATE_DIRECTORY: &str = "host";
 
 pub(crate) struct HostInput {
     node: Arc<Node>,
@@ -73,7 +71,7 @@ impl HostInput {
         backend: &Arc<dyn Backend>,
         inputs: &InputState,
     ) -> HostInput {
-        let directory = foundation.settings.data_dir.join(STATE_DIRECTORY);
+        let directory = foundation.settings.data_dir.join(HOST_DIR);
         let directory = std::path::absolute(&directory).unwrap_or(directory);
         let backend = backend.clone();
         let node =

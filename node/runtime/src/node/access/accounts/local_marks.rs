@@ -9,6 +9,7 @@ use vigil_accounts::Mark;
 use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_crdt::control::Change;
 
+use crate::base::data_dir::SIGN_INS_FILE;
 use crate::base::limits::LOCAL_MARKS_MAX;
 use crate::base::os::files::write_private;
 
@@ -20,7 +21,7 @@ pub(super) struct LocalMarks {
 
 impl LocalMarks {
     pub(super) fn open(data_dir: &Path) -> LocalMarks {
-        let path = data_dir.join("sign-ins.json");
+        let path = data_dir.join(SIGN_INS_FILE);
         let read = std::fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?));
         let marks = read.unwrap_or_else(|error| {
             if error.kind() != std::io::ErrorKind::NotFound {

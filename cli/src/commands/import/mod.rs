@@ -1,5 +1,8 @@
 //! `vigil import`: verifies an archive locally, then uploads it to the node, which verifies it again.
 
+mod backup;
+mod deleted;
+
 use std::fs::File;
 use std::io::{Cursor, Read};
 use std::path::{Path, PathBuf};
@@ -14,6 +17,7 @@ use vigil_crdt::archive::{ArchiveError, Decoder, Item, Manifest, Totals, Verifie
 use vigil_crdt::limits::COLD_OBJECT_BYTES_MAX;
 use vigil_crdt::transfer::BlockFrame;
 use vigil_crdt_rocksdb::ZstdCodec;
+use vigil_model::ClusterId;
 use vigil_model::units::{count_text, events_text};
 use vigil_runtime::encryption::envelope::{self, EnvelopeError};
 
@@ -37,16 +41,20 @@ const AS_NEW: &str =
 #[command(
     before_help = "Examples:\n  \
         vigil import logs.vigil           blocks of this node's own cluster, as they were signed\n  \
-        vigil import logs.vigil --check   only verify the file; no node is needed\n",
+        vigil import logs.vigil --check   only verify the file; no node is needed\n  \
+        vigil import /mnt/backup/20260131T120000.000Z --recover\n                                    the events of a backup that retention has deleted by mistake\n",
     after_help = "For other formats, use vigil ingest, which stores the events as new ones.",
     help_template = template()
 )]
 pub(crate) struct ImportArgs {
-    /// Archive written by vigil export --format native
+    /// Archive written by vigil export --format native, or the directory of a backup
     file: PathBuf,
     /// Only verify every signature, link and root in the file
     #[arg(long)]
     check: bool,
+    /// Store the log events and spans that retention has deleted again, as new events, if the present rules keep them
+    #[arg(long, conflicts_with = "check")]
+    recover: bool,
     /// For an encrypted object of cold storage: the file that vigil archive encrypt wrote; repeatable
     #[arg(long, value_name = "FILE")]
     recovery_key: Vec<PathBuf>,
@@ -61,31 +69,26 @@ pub(super) struct VerifiedArchive {
 /// Verifies the archive, then uploads it.
 pub(crate) fn run(context: &Context, args: &ImportArgs) -> Result<Exit, Failure> {
     let recovery_keys = recovery_key::read_all(&args.recovery_key)?;
-    let seen = verify(context, &args.file, &recovery_keys)?;
+    if args.check && args.file.is_dir() {
+        return Err(Failure::new(Exit::Usage, "--check takes an archive").hint("for a backup: vigil backup verify DIR"));
+    }
     if args.check {
-        print_check_result(context, &args.file, &seen)?;
+        print_check_result(context, &args.file, &verify(context, &args.file, &recovery_keys)?)?;
         return Ok(Exit::Ok);
     }
-    let client = context.client()?;
-    let cluster: ClusterStatus = client.fetch_json("/v1/cluster", &[])?;
-    let theirs = seen.manifest.cluster.to_string();
-    if cluster.cluster != theirs {
-        let message = format!("the archive comes from cluster {theirs}, the node belongs to {}", cluster.cluster);
-        return Err(
-            Failure::new(Exit::No, message).hint(format!("signed blocks cannot change their cluster; {AS_NEW}"))
-        );
-    }
-    let file = ProgressReader::open(context, &args.file, &recovery_keys)?;
-    let reply =
-        client.with_timeout(TIME_LIMIT).upload("/v1/import", file).map_err(|failure| match failure.code.as_str() {
-            // The blocks in the gap may be lost for good.
-            "gap" => {
-                Failure { hint: failure.hint.map(|hint| format!("{hint}; where there is none, {AS_NEW}")), ..failure }
-            }
-            _ => failure,
-        })?;
+    let (reply, unreadable) = if args.file.is_dir() {
+        backup::upload(context, args)?
+    } else {
+        let seen = verify(context, &args.file, &recovery_keys)?;
+        let file = ProgressReader::open(context, &args.file, &recovery_keys)?;
+        (upload(context, args, seen.manifest.cluster, file)?, 0)
+    };
     let done: Imported = read_json(&reply)?;
-    let exit = if done.failed_repairs.is_empty() { Exit::Ok } else { Exit::Integrity };
+    if unreadable > 0 {
+        context.style.note(&format!("the backup is damaged: {} of its blocks cannot be read", count_text(unreadable)));
+    }
+    let is_sound = done.failed_repairs.is_empty() && unreadable == 0;
+    let exit = if is_sound { deleted::exit(&done, args.recover) } else { Exit::Integrity };
     if context.style.json {
         print_json(&reply)?;
         return Ok(exit);
@@ -102,7 +105,27 @@ pub(crate) fn run(context: &Context, args: &ImportArgs) -> Result<Exit, Failure>
             .note(&format!("damaged objects rewritten in cold storage: {}", count_text(done.repaired_objects)));
     }
     done.failed_repairs.iter().for_each(|why| context.style.note(&format!("keep this file: {why}")));
+    deleted::notes(&done, args.recover).iter().for_each(|note| context.style.note(note));
     Ok(exit)
+}
+
+/// Sends an archive of the cluster `theirs` to the node, and returns its reply.
+fn upload(context: &Context, args: &ImportArgs, theirs: ClusterId, archive: impl Read) -> Result<Vec<u8>, Failure> {
+    let client = context.client()?;
+    let cluster: ClusterStatus = client.fetch_json("/v1/cluster", &[])?;
+    if cluster.cluster != theirs.to_string() {
+        let message = format!("the archive comes from cluster {theirs}, the node belongs to {}", cluster.cluster);
+        return Err(
+            Failure::new(Exit::No, message).hint(format!("signed blocks cannot change their cluster; {AS_NEW}"))
+        );
+    }
+    let query = Vec::from_iter(args.recover.then(|| ("recover", "true".to_owned())));
+    let reply = client.with_timeout(TIME_LIMIT).upload("/v1/import", &query, archive);
+    reply.map_err(|failure| match failure.code.as_str() {
+        // The blocks in the gap may be lost for good.
+        "gap" => Failure { hint: failure.hint.map(|hint| format!("{hint}; where there is none, {AS_NEW}")), ..failure },
+        _ => failure,
+    })
 }
 
 /// Verifies the whole file: structure, hash, signatures, chain links and Merkle roots.
@@ -194,7 +217,7 @@ impl Read for ProgressReader {
         self.read += read as u64;
         match read {
             0 => self.bar.end(),
-            _ => self.bar.at(self.read, self.total),
+            _ => self.bar.at(self.read.min(self.total), self.total),
         }
         Ok(read)
     }

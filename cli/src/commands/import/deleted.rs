@@ -1,0 +1,35 @@
+//! Says what an import has made of the events that retention has deleted.
+
+use vigil_backend::Imported;
+use vigil_client::Exit;
+use vigil_model::units::{count_text, events_text};
+
+/// An import is incomplete while the cluster lacks events of it that its rules would keep.
+pub(super) fn exit(done: &Imported, recovers: bool) -> Exit {
+    let lacks_events = done.deleted_events > 0 || done.undecided_events > 0;
+    let is_rule_still_wrong = done.expired_events > 0 && done.recovered_events + done.recovered_before == 0;
+    let has_failed_to_recover = recovers && (is_rule_still_wrong || done.deleted_metric_blocks > 0);
+    if lacks_events || has_failed_to_recover { Exit::Partial } else { Exit::Ok }
+}
+
+pub(super) fn notes(done: &Imported, recovers: bool) -> Vec<String> {
+    let of_events = [
+        (done.recovered_events, "deleted by retention and now stored again, as new events"),
+        (done.deleted_events, "deleted by retention, and not imported; --recover stores them again"),
+        (done.recovered_before, "left out, because an earlier import has recovered them"),
+        (done.undecided_events, "left out, because a member that cannot be asked may still hold them; try again later"),
+        (done.expired_events, "left out as too old for the retention rules; if those are wrong, correct them first"),
+    ];
+    let counted = of_events.iter().filter(|(count, _)| *count > 0);
+    let mut notes = Vec::from_iter(counted.map(|(count, fate)| format!("{}: {fate}", events_text(*count))));
+    if done.deleted_metric_blocks > 0 {
+        let blocks = count_text(done.deleted_metric_blocks);
+        notes.push(format!("{blocks} blocks of metrics: deleted by retention; samples cannot be recovered"));
+    }
+    if recovers && done.recovered_events > 0 {
+        let advice =
+            "erased events stay erased, but an erasure that came while these were deleted did not find them: repeat it";
+        notes.push(advice.to_owned());
+    }
+    notes
+}

@@ -1,0 +1,149 @@
+//! Tests that a restore is whole: positions, cursors and certificates return, and so do events that expired by mistake.
+
+use std::io::Write;
+use std::ops::Range;
+use std::path::Path;
+
+use serde_json::{Value, json};
+use vigil_tests::{Cluster, Site, dated_events, free_port, run};
+
+use crate::events;
+use crate::remote::tails::{first_cursor, tail_of};
+
+const DAY_S: i64 = 24 * 60 * 60;
+
+fn command(site: &Site, arguments: &[&str], code: i32) -> Value {
+    let output = run(&[arguments, &["--url", &site.node().url, "--json"]].concat());
+    assert_eq!(output.status.code(), Some(code), "{arguments:?}: {output:?}");
+    serde_json::from_slice(&output.stdout).expect("JSON")
+}
+
+/// Returns the path of the new backup.
+fn back_up(site: &Site) -> String {
+    let made = command(site, &["backup", &site.dir.with_file_name("backups").to_string_lossy()], 0);
+    made["path"].as_str().expect("a path").to_owned()
+}
+
+/// Replaces the data directory of a site, as after the loss of its machine.
+fn restore(site: &mut Site, backup: &str) {
+    site.stop();
+    let lost = site.dir.with_extension("lost");
+    std::fs::rename(&site.dir, &lost).expect("writable");
+    let key = lost.join("node.key");
+    let output = run(&["restore", backup, "--data-dir", &site.dir.to_string_lossy(), "--key", &key.to_string_lossy()]);
+    assert!(output.status.success(), "{output:?}");
+    site.listen_at(&format!("127.0.0.1:{}", free_port()));
+    site.start();
+}
+
+fn following(file: &Path) -> String {
+    format!("sources: {{app: {{input: file, paths: ['{}']}}}}", file.display())
+}
+
+/// Appends lines, of which every other is the same, and waits until the site has the last one.
+fn append(site: &Site, file: &Path, numbers: Range<u64>) {
+    let last = numbers.end - 1;
+    let lines: String = numbers.map(|n| format!("still alive\nline n{n}\n")).collect();
+    let mut file = std::fs::File::options().create(true).append(true).open(file).expect("writable");
+    file.write_all(lines.as_bytes()).expect("writable");
+    site.wait("the last line is stored", |site| site.client().count(&format!("n{last}")) > 0);
+}
+
+#[test]
+fn a_restored_node_goes_on_in_its_files() {
+    let logs = tempfile::tempdir().unwrap();
+    let file = logs.path().join("app.log");
+    let mut cluster = Cluster::with_settings(&[("a", &following(&file))]);
+    let site = &mut cluster.sites[0];
+    append(site, &file, 0..50);
+    let backup = back_up(site);
+    append(site, &file, 50..60);
+    restore(site, &backup);
+    append(site, &file, 60..70);
+    assert_eq!(site.client().count("source:app"), 140);
+}
+
+#[test]
+fn lines_that_a_peer_returns_are_not_stored_again() {
+    let logs = tempfile::tempdir().unwrap();
+    let file = logs.path().join("app.log");
+    let mut cluster = Cluster::with_settings(&[("a", ""), ("b", &following(&file))]);
+    append(&cluster.sites[1], &file, 0..50);
+    let backup = back_up(&cluster.sites[1]);
+    append(&cluster.sites[1], &file, 50..80);
+    cluster.wait_in_step();
+    restore(&mut cluster.sites[1], &backup);
+    append(&cluster.sites[1], &file, 80..90);
+    cluster.wait_in_step();
+    cluster.running().for_each(|site| assert_eq!(site.client().count("source:app"), 180));
+}
+
+#[test]
+fn a_tail_gets_all_that_a_restored_node_has_stored_since() {
+    for names in [&["a"][..], &["a", "b"]] {
+        let mut cluster = Cluster::with_settings(&Vec::from_iter(names.iter().map(|name| (*name, ""))));
+        let site = &mut cluster.sites[0];
+        site.client().ingest(&events(0..10, "old"));
+        let backup = back_up(site);
+        (0..30).for_each(|n| drop(site.client().ingest(&events(n..n + 1, "old"))));
+        let cursor = first_cursor(site);
+        restore(site, &backup);
+        (0..40).for_each(|n| drop(site.client().ingest(&events(n..n + 1, "new"))));
+        let resumed = tail_of(site, "host:new", &format!("cursor={cursor}")).filter_map(|line| line["n"].as_u64());
+        assert_eq!(Vec::from_iter(resumed.take(40)), Vec::from_iter(0..40), "{names:?}");
+    }
+}
+
+#[test]
+fn every_file_of_a_node_is_in_the_registry() {
+    const UNKNOWN: &str = "entries that are not the node's";
+    let place = tempfile::tempdir().unwrap();
+    let file = place.path().join("app.log");
+    let settings = format!(
+        "{}\nretention: {{grace: 0s, logs: {{age: 90d}}}}\narchive: {{to: 'file://{place}'}}\nbackup: {{to: '{place}/b'}}",
+        following(&file),
+        place = place.path().display()
+    );
+    let mut cluster = Cluster::with_settings(&[("a", &settings), ("b", "")]);
+    append(&cluster.sites[0], &file, 0..5);
+    command(&cluster.sites[0], &["privacy", "erase", "--where", "n1", "--reason", "asked", "--yes", "--wait"], 0);
+    cluster.sites[0].restart_with_settings(&following(&file));
+    cluster.running().for_each(|site| drop(back_up(site)));
+    assert!(!cluster.printed().contains(UNKNOWN), "{}", cluster.printed());
+
+    std::fs::write(cluster.sites[0].dir.join("notes.txt"), "").unwrap();
+    back_up(&cluster.sites[0]);
+    cluster.sites[0].wait("the file is named", |site| site.node().printed().contains(UNKNOWN));
+}
+
+#[test]
+fn events_that_expired_by_mistake_come_back_once_and_erased_ones_do_not() {
+    let keeping = |age: &str| format!("retention: {{grace: 0s, logs: {{age: {age}}}}}");
+    let mut cluster = Cluster::asking_members(&[("a", &keeping("90d")), ("b", &keeping("90d"))]);
+    let [a, b] = [0, 1].map(|n| cluster.sites[n].client());
+    a.ingest(&dated_events(0..100, "old", -20 * DAY_S));
+    b.ingest(&dated_events(100..150, "old", -20 * DAY_S));
+    a.ingest(&dated_events(0..10, "recent", 0));
+    cluster.wait_in_step();
+    let backup = back_up(&cluster.sites[0]);
+    let erase = ["privacy", "erase", "--where", "case:old n:<5", "--reason", "asked", "--yes", "--no-late", "--wait"];
+    command(&cluster.sites[0], &erase, 0);
+
+    cluster.sites.iter_mut().for_each(|site| site.restart_with_settings(&keeping("9d")));
+    cluster.running().for_each(|site| site.wait_equal(0, |site| site.client().count("case:old")));
+    let import = |site: &Site, more: &[&str], code| command(site, &[&["import", &backup], more].concat(), code);
+    assert_eq!(import(&cluster.sites[0], &["--recover"], 6)["expired_events"], 145);
+
+    cluster.sites.iter_mut().for_each(|site| site.restart_with_settings(&keeping("90d")));
+    assert_eq!(import(&cluster.sites[0], &[], 6)["deleted_events"], 145);
+    assert_eq!(import(&cluster.sites[0], &["--recover"], 0)["recovered_events"], 145);
+    cluster.wait_in_step();
+    let again = import(&cluster.sites[1], &["--recover"], 0);
+    assert_eq!([&again["recovered_events"], &again["recovered_before"]], [&json!(0), &json!(145)]);
+    for site in cluster.running() {
+        assert_eq!(
+            ["case:old", "case:old n:<5", "case:recent"].map(|filter| site.client().count(filter)),
+            [145, 0, 10]
+        );
+    }
+}
