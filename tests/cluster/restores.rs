@@ -107,7 +107,9 @@ fn every_file_of_a_node_is_in_the_registry() {
     let mut cluster = Cluster::with_settings(&[("a", &settings), ("b", "")]);
     append(&cluster.sites[0], &file, 0..5);
     command(&cluster.sites[0], &["privacy", "erase", "--where", "n1", "--reason", "asked", "--yes", "--wait"], 0);
+    cluster.sites.iter_mut().for_each(|site| site.set("RUST_LOG", "warn,vigil_runtime::crdt::backup=info"));
     cluster.sites[0].restart_with_settings(&following(&file));
+    cluster.sites[1].restart_with_settings("");
     cluster.running().for_each(|site| drop(back_up(site)));
     assert!(!cluster.printed().contains(UNKNOWN), "{}", cluster.printed());
 
