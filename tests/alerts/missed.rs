@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use vigil_model::Timestamp;
 use vigil_tests::remote_write::{Series, now_millis};
 use vigil_tests::spans::Span;
-use vigil_tests::{Cluster, Site, TestClock, unsettled};
+use vigil_tests::{Cluster, Site, TestClock, settle, unsettled};
 
 use crate::{RULE, get, incident, tries};
 
@@ -84,8 +84,14 @@ fn a_node_that_was_down_gives_its_senders_time_before_it_reports_absent_series()
 
     site.hurry("other rules fire", |site| open(site, "metrics.g/Always").is_some());
     assert_eq!(open(site, "metrics.g/Absent"), None);
-    clock.advance(Duration::from_secs(2 * 60));
     site.hurry("the series stays absent", |site| open(site, "metrics.g/Absent").is_some());
+
+    let before = open(site, "metrics.g/Absent").unwrap();
+    clock.advance(Duration::from_secs(10 * 60));
+    let resumed = clock.now();
+    site.hurry("half a minute passes", |_| clock.now() > resumed + Duration::from_secs(30));
+    settle();
+    assert_eq!(open(site, "metrics.g/Absent").map(|mut it| it["id"].take()), Some(before["id"].clone()), "it goes on");
 }
 
 #[test]

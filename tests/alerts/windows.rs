@@ -142,7 +142,14 @@ fn an_incident_goes_on_if_new_events_overtake_the_backlog_of_a_downtime() {
     let events =
         |site: &Site| -> u64 { listed(site).as_array().unwrap().iter().filter_map(|it| it["events"].as_u64()).sum() };
     site.hurry("both events are counted", |site| events(site) == 2);
-    assert_eq!(listed(site).as_array().unwrap().len(), 1, "{}", listed(site));
+    // No backlog comes, and the grace period ends.
+    for _minute in 0..7 {
+        clock.advance(Duration::from_secs(60));
+        send(site, "boom", clock.now().as_millis() as i64);
+        settle();
+    }
+    let states = Vec::from_iter(listed(site).as_array().unwrap().iter().map(|it| it["state"].clone()));
+    assert_eq!(states, ["open"]);
 }
 
 #[test]

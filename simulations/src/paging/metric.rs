@@ -91,6 +91,7 @@ impl MetricAlerts {
             reported: &standings.by_labels,
             restored: &BTreeMap::new(),
             may_lack_series: false,
+            suspect: &BTreeSet::new(),
         };
         let alerting = rule.alerting.as_ref().expect("it is an alerting rule");
         let changes = self.tracker.1.advance(rule, alerting, &evaluation).expect("the results differ");

@@ -1,6 +1,6 @@
 //! What people write or import: rules, templates, documents, settings, calendars and tables.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde_json::json;
@@ -47,6 +47,7 @@ pub(crate) fn go_template(text: &str) {
         reported: &BTreeMap::new(),
         restored: &BTreeMap::new(),
         may_lack_series: false,
+        suspect: &BTreeSet::new(),
     };
     for rule in read_file("rules.yaml", &documents, 0).groups.iter().flat_map(|group| &group.rules) {
         let alerting = rule.alerting.as_ref().expect("it is an alerting rule");

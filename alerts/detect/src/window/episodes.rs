@@ -156,16 +156,17 @@ impl Series {
         let last_seen = before_backlogs.unwrap_or(last_seen);
         let known_until = self.known_until(plan, latest, last_seen).min(complete);
         for Run { first, last, mut occurrence } in self.runs(plan, kept, known_until) {
+            let mut is_in_doubt = known_until.max(last) < complete;
             if plan.window.timing.is_none() {
                 // A shortfall ends with the first event that refutes it.
                 occurrence.ended = self.recovery_after(plan, last);
                 occurrence.clear_since = None;
             } else if let Some(heard) = before_backlogs.and_then(|seen| self.heard_until(plan, last, seen)) {
                 // New events may overtake a backlog, and the gap before them then looks like a recovery.
-                occurrence.ended.take_if(|ended| *ended > heard);
+                is_in_doubt |= occurrence.ended.take_if(|ended| *ended > heard).is_some();
                 occurrence.clear_since.take_if(|since| occurrence.ended.is_none() && *since > heard);
             }
-            let is_unknown = occurrence.is_open() && known_until.max(last) < complete && !plan.detects_absence;
+            let is_unknown = occurrence.is_open() && is_in_doubt && !plan.detects_absence;
             let lifecycle = Lifecycle { holding_since: None, occurrence: Some(occurrence), is_unknown };
             let Some(reported) = self.reported.get_mut(&first) else { continue };
             reported.is_pending |= reported.lifecycle.replace(Box::new(lifecycle)).as_deref() != Some(&lifecycle);

@@ -33,6 +33,8 @@ pub struct Evaluation<'a> {
     pub restored: &'a BTreeMap<LabelSet, i64>,
     /// Whether the node may lack series that it knows nothing about. It then ends only alerts that it has seen itself.
     pub may_lack_series: bool,
+    /// The results that may be due to samples which the node has just missed. They start no alert, but keep one going.
+    pub suspect: &'a BTreeSet<LabelSet>,
 }
 
 /// What the data at hand says about the results in doubt.
@@ -55,6 +57,8 @@ pub struct ActiveAlert {
     /// Whether it has been among the results on this node, and whether it has been missing from them.
     was_seen: bool,
     was_absent: bool,
+    /// See [`Evaluation::suspect`].
+    is_suspect: bool,
 }
 
 /// The active alerts of one rule, by the hash of their labels.
@@ -74,6 +78,9 @@ impl AlertTracker {
         let mut present = alerts_of(rule, alerting, evaluation)?;
         continue_renamed(&mut present, rule, evaluation.reported);
         self.follow_cluster(evaluation.reported);
+        present.retain(|hash, alert| {
+            !alert.is_suspect || self.active.contains_key(hash) || evaluation.restored.contains_key(&alert.labels)
+        });
         for (hash, alert) in &present {
             let holding_since = evaluation.restored.get(&alert.labels).copied().map(Timestamp::from_millis);
             let lifecycle = Lifecycle { holding_since, ..Lifecycle::default() };
@@ -162,6 +169,7 @@ impl ActiveAlert {
             footing: Footing::Unknown,
             was_seen: false,
             was_absent: false,
+            is_suspect: false,
         }
     }
 
@@ -271,7 +279,8 @@ fn alerts_of(
         let own = observation.into_iter().chain(evaluation.caveat(&series.labels));
         let annotations = own.chain(alerting.annotation_templates.iter().map(expand)).collect();
         let hash = AlertKey::hash_of(&labels);
-        let alert = ActiveAlert { labels, annotations, value, was_seen: true, ..ActiveAlert::unseen() };
+        let is_suspect = evaluation.suspect.contains(&series.labels);
+        let alert = ActiveAlert { labels, annotations, value, was_seen: true, is_suspect, ..ActiveAlert::unseen() };
         if alerts.insert(hash, alert).is_some() {
             return Err(ResultError::Duplicate);
         }

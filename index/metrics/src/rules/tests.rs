@@ -186,6 +186,7 @@ impl Cluster {
             reported: &self.book.of_source(source).map(|(key, standing)| (key.labels, standing)).collect(),
             restored: &BTreeMap::new(),
             may_lack_series: false,
+            suspect: &BTreeSet::new(),
         };
         let changes = self.nodes[node].advance(&self.rule, self.rule.alerting.as_ref().unwrap(), &evaluation).unwrap();
         changes.into_iter().map(|change| self.report(change, Timestamp::from_millis(second * 1_000))).collect()

@@ -2,7 +2,7 @@
 
 mod read;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use vigil_model::{Class, Epoch, EventId, GroupKey, LogId, NodeId, Timestamp};
@@ -139,6 +139,7 @@ impl Simulation {
             reported: &self.book.of_source(source).map(|(key, standing)| (key.labels, standing)).collect(),
             restored: &BTreeMap::new(),
             may_lack_series: false,
+            suspect: &BTreeSet::new(),
         };
         let tracker = self.trackers.entry(rule.identity).or_default();
         let at = Timestamp::from_millis(instant);

@@ -1,12 +1,13 @@
 //! What a round does about the results that missing series can influence.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use vigil_index::Requester;
 use vigil_lifecycle::Lack;
 use vigil_metrics::rules::{Absences, AtHand, Doubt, Doubts, Rule};
 use vigil_model::{GroupKey, Timestamp};
-use vigil_promql::{Absence, Distortion, LabelNames, Query, Series, Times, Value};
+use vigil_promql::{Absence, Distortion, LabelNames, LabelSet, Query, Series, Times, Value};
 
 use super::MetricRules;
 use super::absences::MissingSeries;
@@ -122,33 +123,33 @@ impl Round<'_> {
         let lasted_ms = lack.lasted(at).unwrap_or_default().as_millis() as i64;
         let part = Absence { lasted_ms, of_selector: &|it| doubts.of_selector(it) }.trusted_part(&rule.expr);
         let Some(part) = part else { return Ok(None) };
-        let trusted = self.results_of_part(rule, part, results).await?.into_iter().map(|it| it.labels).collect();
+        let trusted = self.labels_of_part(rule, part, results).await?;
         let is_fading = distortion(rule, doubts, lack, at).is_some_and(Distortion::is_fading);
         Ok(lack.gap(is_fading).map(|gap| AtHand { trusted, gap }))
     }
 
-    /// Returns those `results` of a rule that cannot be due to the samples that this node has missed while it was down.
-    pub(super) async fn not_due_to_downtime(
+    /// Returns those `results` of a rule that may be due to the samples that this node has missed while it was down.
+    pub(super) async fn due_to_downtime(
         &self,
         rule: &Rule,
         results: &[Series<Value>],
-    ) -> Result<Vec<Series<Value>>, RuleError> {
+    ) -> Result<BTreeSet<LabelSet>, RuleError> {
         let part = Absence { lasted_ms: 0, of_selector: &|_| Some(Distortion::INCOMPLETE) }.trusted_part(&rule.expr);
-        let Some(part) = part else { return Ok(Vec::new()) };
-        self.results_of_part(rule, part, results).await
+        let Some(part) = part else { return Ok(labels_of(results)) };
+        Ok(&labels_of(results) - &self.labels_of_part(rule, part, results).await?)
     }
 
     /// Evaluates some alternatives of a rule's expression, given the `results` of all.
-    async fn results_of_part(
+    async fn labels_of_part(
         &self,
         rule: &Rule,
         part: Query,
         results: &[Series<Value>],
-    ) -> Result<Vec<Series<Value>>, RuleError> {
+    ) -> Result<BTreeSet<LabelSet>, RuleError> {
         if results.is_empty() || part.to_string() == rule.expr.to_string() {
-            return Ok(results.to_vec());
+            return Ok(labels_of(results));
         }
-        Ok(self.group.results(self.query(part, Times::At(self.time)).await?.result, self.time)?)
+        Ok(labels_of(&self.group.results(self.query(part, Times::At(self.time)).await?.result, self.time)?))
     }
 
     /// Keeps a recording rule's results in doubt in memory, as far back as other rules read them.
@@ -169,4 +170,8 @@ impl Round<'_> {
         series.forget_before(self.time - reach_ms.min(RULE_BACKFILL_STEPS_MAX * self.group.interval_ms));
         Ok(())
     }
+}
+
+fn labels_of(results: &[Series<Value>]) -> BTreeSet<LabelSet> {
+    results.iter().map(|series| series.labels.clone()).collect()
 }

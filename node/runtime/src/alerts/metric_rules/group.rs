@@ -11,8 +11,8 @@ use vigil_metrics::Samples;
 use vigil_metrics::rules::{Absences, AlertTracker, Group, ORIGIN, Output};
 use vigil_model::{GroupKey, NodeId};
 
-use super::MetricRules;
 use super::round::Round;
+use super::{DOWNTIME_MS_MIN, MetricRules};
 use crate::base::clock;
 
 /// The most by which a node waits longer than the one before it.
@@ -35,7 +35,8 @@ pub(super) async fn run(shared: Arc<MetricRules>, mut versions: watch::Receiver<
     let mut absences = Absences::default();
     let mut instant = group.next_instant(clock::now().millis());
     while !shared.queries.shared.is_stopping() {
-        let wait_ms = instant + stagger_ms(&shared, &group) - clock::now().millis();
+        let due = instant + stagger_ms(&shared, &group);
+        let wait_ms = due - clock::now().millis();
         tokio::select! {
             changed = versions.changed() => {
                 if changed.is_err() {
@@ -52,6 +53,10 @@ pub(super) async fn run(shared: Arc<MetricRules>, mut versions: watch::Receiver<
                 retire(&shared, gone, instant - group.offset_ms - 1).await;
             }
             () = clock::timer(Duration::from_millis(wait_ms.max(0).unsigned_abs())) => {
+                // Only a suspension of the process or its machine makes a timer so late.
+                if clock::now().millis() > due + DOWNTIME_MS_MIN {
+                    *shared.returned.lock() = Some(clock::now());
+                }
                 let turn = shared.turns.acquire().await;
                 let round = Round::begin(&shared, &group, instant, &mut absences, states.is_empty()).await;
                 round.evaluate(&mut states).await;

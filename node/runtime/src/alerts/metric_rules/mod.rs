@@ -48,8 +48,8 @@ pub(crate) struct MetricRules {
     queries: Arc<Queries>,
     reporter: Reporter,
     started: Timestamp,
-    /// Whether the node was down for so long before that series may seem to have stopped.
-    follows_downtime: bool,
+    /// When the node last came back after it was stopped or suspended for so long that series may seem to have ended.
+    returned: Mutex<Option<Timestamp>>,
     /// All groups are due at once, and must leave query slots to people.
     turns: Semaphore,
     /// Of the last evaluation, by the identity of the rule.
@@ -74,8 +74,9 @@ impl MetricRules {
         let own = foundation.identity.log;
         let earlier = foundation.store.log_heads().into_iter().filter(|it| it.log.node == own.node && it.log != own);
         let stopped = earlier.map(|head| head.sealed.time()).max();
+        let was_down = stopped.is_some_and(|at| at.plus_millis(DOWNTIME_MS_MIN) < clock::now());
         Arc::new(MetricRules {
-            follows_downtime: stopped.is_some_and(|at| at.plus_millis(DOWNTIME_MS_MIN) < clock::now()),
+            returned: Mutex::new(was_down.then(clock::now)),
             rules,
             // With a queue of their own, rules do not wait behind the queries of a dashboard.
             promql: Promql::new(series.clone(), queries.clone()),

@@ -4,7 +4,7 @@
 //! round therefore ends it with a *receipt*, a sample for which the next node looks before it begins. The receipt
 //! travels with the series, so after a crash, with a full disk and in a partition, the next node writes them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
@@ -217,15 +217,9 @@ impl<'a> Round<'a> {
         let reporter = &self.shared.reporter;
         let source = AlertSource::Rule(rule.identity);
         let is_starting = clock::now() < self.shared.started.plus_millis(STARTING_MS);
-        // A longer `for` outlasts that time by itself, and must not begin anew.
-        let fires_early = alerting.timing.pending.as_millis() < STARTING_MS as u128;
-        let trusted;
-        let results = if is_starting && self.shared.follows_downtime && fires_early {
-            trusted = self.not_due_to_downtime(rule, results).await?;
-            &trusted[..]
-        } else {
-            results
-        };
+        let has_just_returned =
+            self.shared.returned.lock().is_some_and(|at| clock::now() < at.plus_millis(STARTING_MS));
+        let suspect = if has_just_returned { self.due_to_downtime(rule, results).await? } else { BTreeSet::new() };
         let at_hand = self.at_hand(rule, results, doubts, &state.lack).await?;
         let missing_members =
             self.missing.as_ref().filter(|_| !rule.is_per_target()).and_then(|missing| missing.absences.caveat());
@@ -242,6 +236,7 @@ impl<'a> Round<'a> {
             missing_members: missing_members.as_deref(),
             reported: &standings.by_labels,
             restored: &self.restored,
+            suspect: &suspect,
             may_lack_series: is_starting || self.missing.as_ref().is_some_and(|missing| missing.has_unseen()),
         };
         // Expanding the templates of thousands of alerts takes a while.
