@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use vigil_model::limits::EPISODE_EVIDENCE_MAX;
-use vigil_model::{Episode, IncidentId, Timestamp};
+use vigil_model::{Episode, EventId, IncidentId, Timestamp};
 
 use super::offer::Offer;
 use crate::incidents::{Case, Decided, Ending, Excerpt, LastEpisode};
@@ -19,6 +19,8 @@ pub(super) struct Draft {
     pub(super) offers: Vec<IncidentId>,
     /// The events of those.
     offered_events: u64,
+    /// The last event that those list.
+    last_offered: Option<EventId>,
     /// What the offer at hand has in common with earlier incidents.
     pub(super) shared: Option<SharedPart>,
     /// Whether late events or an erasure have taken away its evidence.
@@ -51,6 +53,7 @@ impl Draft {
             decided,
             offers,
             offered_events: 0,
+            last_offered: None,
             shared: None,
             is_refuted: false,
             rivals,
@@ -144,12 +147,18 @@ impl Draft {
 
     fn list_evidence(&mut self, offered: &Episode, is_latest: bool) {
         let Episode { from, evidence, .. } = &mut self.case.episode;
+        let previous = std::mem::replace(&mut self.last_offered, offered.evidence.last().copied());
         if offered.from <= *from && is_latest {
             return evidence.clone_from(&offered.evidence);
         }
         // Ids do not tell the times of their events, so only the order of both lists says where an event belongs.
         let after_shared = evidence.iter().rposition(|listed| offered.evidence.contains(listed)).map_or(0, |at| at + 1);
-        let mut place = if offered.from < *from { after_shared } else { evidence.len() };
+        let after_previous = evidence.iter().position(|listed| Some(*listed) == previous).map(|at| at + 1);
+        let mut place = match after_previous {
+            _ if offered.from < *from => after_shared,
+            Some(after_previous) if !is_latest => after_previous.max(after_shared),
+            _ => evidence.len(),
+        };
         for event in offered.evidence.iter().rev() {
             match evidence.iter().position(|listed| listed == event) {
                 Some(listed_at) => place = listed_at,
