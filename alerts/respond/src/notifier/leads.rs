@@ -9,7 +9,7 @@ use super::survey::{Escalation, NotificationKind, Suppression, Survey};
 use super::topic::{Entry, Topic};
 use super::{Notifier, earliest};
 use crate::action::NoticeRecord;
-use crate::escalation::PageId;
+use crate::escalation::{PageId, person_of};
 use crate::incidents::{Incident, LastNotified, State};
 use crate::limits::recent_since;
 use crate::notice::Status;
@@ -157,9 +157,12 @@ impl Notifier {
                 .sent_in(&sent.thread)
                 .any(|(recorded, it)| recorded.author() == self.me && it.via == sent.via)
         };
-        let is_removed = |sent: &&NoticeRecord| !self.settings.receivers.contains_key(&sent.via) && is_own(sent);
+        let is_removed = |sent: &&NoticeRecord| {
+            // A person who has left needs no end.
+            !self.settings.receivers.contains_key(&sent.via) && person_of(&sent.via).is_none() && is_own(sent)
+        };
         let removed = open_threads.iter().map(|(_, sent)| *sent).filter(is_removed);
-        removed.map(|sent| self.settings.channel_name(&sent.via)).collect()
+        removed.map(|sent| sent.via.clone()).collect()
     }
 
     /// Returns the channels that have heard of an ongoing incident, and were then removed or renamed.

@@ -204,8 +204,8 @@ impl Subsystem for Alerts {
         status.warnings.extend(self.escalation_warning());
         status.warnings.extend(self.context.state.removed_receivers.lock().iter().map(|name| {
             format!(
-                "the receiver {name} was removed or renamed during an incident, and cannot be told of its end; keep \
-                 it under that name until then, or close its alert by hand"
+                "the receiver {name} was removed or renamed, or its list of channels changed, during an incident, so it \
+                 cannot be told of the end; undo that until the incident is over, or close the alert there by hand"
             )
         }));
         status.advice.extend(self.quoting_advice());
