@@ -58,7 +58,7 @@ impl ColdStorage {
         Ok(held)
     }
 
-    /// A damaged body is not, so its events are counted in cold storage.
+    /// A damaged body counts as missing here, so that its events are counted in cold storage.
     fn is_on_disk(&self, log: &LogId, seq: u64, class: Class) -> bool {
         let body = self.store.log_number(log).map(|log| self.store.erased(BlockRef { log, seq }, class));
         matches!(body, Some(Ok(Some(_))))

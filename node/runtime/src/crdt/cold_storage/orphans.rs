@@ -52,6 +52,9 @@ impl Orphans {
             match cold_storage.clean_for(&job.owner, &job.request) {
                 Ok(()) => drop(self.jobs.remove(&job)),
                 Err(error) => {
+                    if let ColdStorageError::Store(error) = &error {
+                        tracing::warn!(request = %job.request, %error, "an erasure waits because the log cannot be read");
+                    }
                     // Members may use different stores, so this is expected on most of them.
                     tracing::debug!(request = %job.request, %error, "cannot erase from a removed member's cold storage");
                     retry.at = Instant::now() + retry.backoff.fail();

@@ -65,8 +65,7 @@ impl Maintenance {
         let removed = control.members().len() - control.active_members().count();
         let is_due = sweeps || erased + removed != self.orphan_causes;
         if is_due && erased > 0 && control.is_full(&self.store.members.me()) {
-            let orphans = self.store.orphans_of_erased_users(&control)?;
-            self.store.destroy(orphans, "old versions of personal data").await?;
+            self.store.destroy(self.store.orphans_of_erased_users(&control), "old versions of personal data").await?;
             self.orphan_causes = erased + removed;
         }
         Ok(())

@@ -163,15 +163,12 @@ impl Store {
         let versions = personal::topics(&documents).filter(|topic| topic.owner == owner);
         let events = versions.flat_map(|topic| topic.versions().collect::<Vec<_>>()).filter_map(|it| it.location);
         let orphans = self.orphans_of_erased_users(&self.members.snapshot());
-        let events = events.map(|location| location.event).chain(orphans.iter().flatten().copied()).collect();
-        let request = self.destroy(events, reason).await?;
-        // What could be read is erased in any case, but the caller must not take that for all.
-        orphans.map(|_| request)
+        self.destroy(events.map(|location| location.event).chain(orphans).collect(), reason).await
     }
 
     /// Returns the values of erased users whose pointers a member's removal has undone. Such a pointer still has the
     /// salt, so a member that holds it can decrypt the value.
-    pub(super) fn orphans_of_erased_users(&self, control: &Control) -> Result<Vec<EventId>, ClusterFailure> {
+    pub(super) fn orphans_of_erased_users(&self, control: &Control) -> Vec<EventId> {
         let documents = control.documents().of_kind(personal::KIND);
         let mut orphans = Vec::new();
         for removed in control.members().values().map(|member| member.node).filter(|node| !control.active(node)) {
@@ -187,15 +184,15 @@ impl Store {
         }
         // The author is no longer trusted, so its pointers must not take other audit events, or values in use.
         let in_use = super::events(control);
-        let mut values = Vec::new();
-        for event in orphans.into_iter().filter(|event| !in_use.contains(event)) {
-            let damaged = |error: StoreError| {
-                let message = format!("an old version of personal data cannot be read, and is not erased yet: {error}");
-                fail(FailureKind::Unavailable, "account_unreadable", &message, "repair the log: vigil audit verify")
-            };
-            values.extend(self.ciphertext(&event).map_err(damaged)?.map(|_| event));
-        }
-        Ok(values)
+        orphans.retain(|event| !in_use.contains(event) && !control.erasures().contains(event));
+        orphans.retain(|event| match self.ciphertext(event) {
+            Ok(value) => value.is_some(),
+            Err(error) => {
+                tracing::warn!(%error, "old data of an erased user is damaged; it is erased within a day of its repair");
+                false
+            }
+        });
+        orphans
     }
 
     /// Requests erasure of those `events` that no request covers yet.
