@@ -121,7 +121,7 @@ fn samples_survive_a_backup_and_an_archive() {
     cluster.sites[0].stop();
 
     let logs = run(&["export", "--blocks", &path("all.vigil"), "--file", &path("logs.ndjson")]);
-    assert!(String::from_utf8_lossy(&logs.stderr).contains("export them with --class metrics"), "{logs:?}");
+    assert!(String::from_utf8_lossy(&logs.stderr).contains("export it with --class metrics"), "{logs:?}");
     vigil(&["export", "--blocks", &path("all.vigil"), "--class", "metrics", "--file", &path("rows.ndjson")]);
     let rows = std::fs::read_to_string(path("rows.ndjson")).expect("readable");
     assert_eq!(rows.lines().filter(|row| row.contains(r#""user":"ann""#) && row.contains("_value")).count(), 3);

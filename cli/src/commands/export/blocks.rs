@@ -60,8 +60,8 @@ pub(super) fn read(
         })?;
     }
     if question.class.is_none() {
-        for class in [Class::Metrics, Class::Traces].into_iter().filter(|class| classes.has(*class)) {
-            context.style.note(&format!("the {class} in these files are left out; export them with --class {class}"));
+        for class in classes.iter().filter(|class| !matches!(class, Class::Logs | Class::Control)) {
+            context.style.note(&format!("these files also hold the class {class}; export it with --class {class}"));
         }
     }
     series.note().iter().for_each(|note| context.style.note(note));
