@@ -339,7 +339,9 @@ fn prefer_level_of_body(header_fields: usize, draft: &mut Draft<'_>) -> Result<(
     let fields = &draft.fields.builder;
     let is_of_body = |name: &&str| fields.iter().skip(header_fields).any(|(other, _)| other == *name);
     let candidates = CommonField::Level.candidates().iter().filter(|candidate| !candidate.is_line());
-    let rare_names = candidates.map(|candidate| candidate.name).filter(|name| *name != "level").filter(is_of_body);
+    // A ticket has a priority too, and Loki's level is only a guess.
+    let is_certain = |name: &&str| !["level", "priority", "PRIORITY", "detected_level"].contains(name);
+    let rare_names = candidates.map(|candidate| candidate.name).filter(is_certain).filter(is_of_body);
     let mut names = roles::LEVEL[1..].iter().copied().chain(rare_names);
     let Some(level) = names.find_map(|name| Severity::of_word(fields.get(name)?.as_str()?)) else { return Ok(()) };
     let is_replaced = draft.fields.builder.iter().skip(header_fields).any(|(name, _)| name == "level");

@@ -70,8 +70,9 @@ pub(super) fn program(text: &str) -> (Origin<'_>, &str) {
 /// Like [`program`], but also accepts a tag without a colon if a log line follows it. That is how rsyslog forwards a file.
 fn program_after_host(text: &str) -> (Origin<'_>, &str) {
     let is_tag = |word: &str| word.starts_with(|first: char| first.is_ascii_lowercase()) && word.bytes().all(is_name);
+    let has_words = |line: &str| line.split(' ').skip(1).any(|word| word.contains(char::is_alphabetic));
     match text.split_once(' ') {
-        Some((tag, line)) if is_tag(tag) && (line.starts_with("{\"") || is_stamped(line)) => {
+        Some((tag, line)) if is_tag(tag) && (line.starts_with("{\"") || is_stamped(line) && has_words(line)) => {
             (Origin { program: Some(tag), ..Origin::default() }, line)
         }
         _ => program(text),
@@ -140,7 +141,8 @@ mod tests {
             ("web1 last message repeated 3 times", "web1", "", "", "last message repeated 3 times"),
             ("web1 shop 2026-01-31 12:00:00 ERROR x", "web1", "shop", "", "2026-01-31 12:00:00 ERROR x"),
             (r#"web1 shop {"a":1}"#, "web1", "shop", "", r#"{"a":1}"#),
-            ("web1 Expires 2026-01-31 12:00:00", "web1", "", "", "Expires 2026-01-31 12:00:00"),
+            ("web1 Expires 2026-01-31 12:00:00 UTC", "web1", "", "", "Expires 2026-01-31 12:00:00 UTC"),
+            ("web1 expires 2026-01-31 12:00:00", "web1", "", "", "expires 2026-01-31 12:00:00"),
             ("web1 http://x y", "web1", "", "", "http://x y"),
             ("web1 C:\\x y", "web1", "", "", "C:\\x y"),
             ("sshd[12]: hi", "", "sshd", "12", "hi"),

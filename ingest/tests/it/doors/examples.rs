@@ -240,6 +240,8 @@ fn syslog_reads_the_level_of_a_forwarded_line() {
     for line in lines {
         assert_eq!(send_line(Door::Syslog, line, &detecting()).level.as_deref(), Some("error"), "{line}");
     }
+    let level_of = |line| send_line(Door::Syslog, line, &detecting()).level;
+    assert_eq!(level_of(r#"{"msg":"ticket opened","priority":"critical"}"#), level_of(r#"{"msg":"ticket opened"}"#));
     let prose = "the counter of ERROR lines is at 7";
     assert_eq!(send_line(Door::Syslog, prose, &detecting()).message.as_deref(), Some(prose));
 }

@@ -211,8 +211,8 @@ impl Unknown<'_> {
     fn is_written_again(&self, head: &[u8], id: FileId, other: &File) -> io::Result<bool> {
         let metadata = other.metadata()?;
         let may_repeat = self.found.log.is_some() && head.len() < HEAD_BYTES && !is_dated(head);
-        // A copy is never older than its original, unless its time was cut to whole seconds.
-        let lag = if self.found.written % SECOND == 0 { COPY_LAG } else { 0 };
+        // A copy is never older than its original, unless its time was cut to whole seconds or milliseconds.
+        let lag = if self.found.written % SECOND == 0 { COPY_LAG } else { SECOND / 1_000 };
         let is_newer = written(&metadata) > self.found.written + lag;
         // Rotation compresses the files that it has rotated, but does not copy them.
         let is_rotated = |file: &FoundFile| self.watcher.positions.logs().has_rotated(&file.path);

@@ -122,11 +122,9 @@ impl Positions {
             self.globs = globs.texts();
             self.logs.retain(|path| globs.match_file(path));
             // Release 0.2 recorded no times, and all its rotated files would count as unread.
-            for (path, (written, _)) in self.progress().iter().filter(|(_, (written, _))| *written != 0) {
-                if globs.match_file(path) {
-                    self.resume_log(path, *written);
-                }
-            }
+            let mut read = self.progress();
+            read.retain(|path, (written, _)| *written != 0 && globs.match_file(path));
+            self.resume_logs(&read);
         }
     }
 
@@ -163,10 +161,8 @@ impl Positions {
                 self.put(mark.clone());
             }
         }
-        for (path, (written, _)) in &taken {
-            self.logs.take_over(&other.logs, path);
-            self.resume_log(path, *written);
-        }
+        taken.keys().for_each(|path| self.logs.take_over(&other.logs, path));
+        self.resume_logs(&taken);
         self.gaps.unstored.extend(other.unstored_gaps().iter().filter(|gap| taken.contains_key(&gap.path)).cloned());
         self.day_first = self.day_first.or(other.day_first);
         // After a mere renaming, `from_end` must not skip the files that have appeared since.
@@ -177,10 +173,15 @@ impl Positions {
         true
     }
 
-    /// Records a log again that was forgotten when its path was given up. Nothing has been read of it since `written`.
-    fn resume_log(&mut self, path: &str, written: i64) {
-        if !self.logs.has(path) && !self.logs.has_rotated(path) {
-            self.logs.found(path, written);
+    /// Records the logs again that were forgotten when their paths were given up. Nothing has been read of them since.
+    fn resume_logs(&mut self, progress: &BTreeMap<String, (i64, u64)>) {
+        let mut paths = Vec::from_iter(progress);
+        // A log comes before its rotated files, which are no logs themselves.
+        paths.sort_by_key(|(path, _)| path.len());
+        for (path, (written, _)) in paths {
+            if !self.logs.has(path) && !self.logs.has_rotated(path) {
+                self.logs.found(path, *written);
+            }
         }
     }
 
