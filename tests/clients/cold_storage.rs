@@ -431,12 +431,12 @@ fn a_node_is_backed_up_to_a_bucket_and_restored_with_its_certificate() {
     let place = tempfile::tempdir().unwrap();
     let [data, restored] = ["data", "restored"].map(|name| place.path().join(name));
     let bucket = "s3://logs/backups";
-    let variables = [&KEYS[..], &[("VIGIL_BACKUP_ENDPOINT", &server.endpoint)]].concat();
+    let variables = [&KEYS[..], &[("VIGIL_BACKUP__ENDPOINT", &server.endpoint)]].concat();
     let environment = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
     let mut options = NodeOptions { environment: environment.collect(), ..NodeOptions::default() };
     options
         .environment
-        .extend([("VIGIL_BACKUP_TO", bucket), ("VIGIL_BACKUP_KEEP", "2")].map(|(a, b)| (a.into(), b.into())));
+        .extend([("VIGIL_BACKUP__TO", bucket), ("VIGIL_BACKUP__KEEP", "2")].map(|(a, b)| (a.into(), b.into())));
     let node = Archiving(NodeProcess::start_with(&data, &options));
     let command = |arguments: &[&str]| {
         let output =

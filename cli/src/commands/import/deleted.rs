@@ -26,6 +26,10 @@ pub(super) fn notes(done: &Imported, recovers: bool) -> Vec<String> {
         let blocks = count_text(done.deleted_metric_blocks);
         notes.push(format!("{blocks} blocks of metrics: deleted by retention; samples cannot be recovered"));
     }
+    if done.recovered_before > 0 {
+        let advice = "if retention has deleted those copies too, import a backup that was made after that recovery";
+        notes.push(advice.to_owned());
+    }
     if recovers && done.recovered_events > 0 {
         let advice =
             "erased events stay erased, but an erasure that came while these were deleted did not find them: repeat it";

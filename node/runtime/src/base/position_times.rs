@@ -46,6 +46,11 @@ impl PositionTimes {
         serde_json::to_string(self).expect("plain data")
     }
 
+    /// Whether the node followed any files.
+    pub(crate) fn has_sources(&self) -> bool {
+        !self.as_of.is_empty()
+    }
+
     pub(crate) fn is_of(&self, node: &NodeId) -> bool {
         self.node == node.to_string()
     }

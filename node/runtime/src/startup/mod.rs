@@ -147,7 +147,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
             scraping: node.live.scraping.clone(),
             forwarding: node.live.forwarding.clone(),
             host: inputs::HostInput::new(&node.foundation, node.live.series.clone(), &backend, &node.input_state),
-            stored_lines: inputs::StoredLines::start(&node.foundation, &node.tasks),
+            stored_lines: inputs::StoredLines::start(&node.foundation, &node.tasks, node.input_state.clone()),
             backend: &backend,
             server: &server,
             tls,

@@ -23,6 +23,8 @@ pub(crate) struct InputState {
     pub(super) settings_problem: Mutex<String>,
     /// The settings files have changes that only a restart applies.
     pub(super) needs_restart: AtomicBool,
+    /// The node was restored, and has resumed its files before any member returned its later events.
+    pub(super) may_repeat_lines: AtomicBool,
     /// Those that the node started with. Retention reports its own.
     pub(super) ambiguous_ages: Mutex<BTreeSet<AmbiguousAge>>,
     /// The certificates that listeners present.
@@ -53,6 +55,11 @@ impl Subsystem for Arc<InputState> {
         }
         if self.needs_restart.load(Ordering::Relaxed) {
             status.warnings.push(NEEDS_RESTART.to_owned());
+        }
+        if self.may_repeat_lines.load(Ordering::Relaxed) {
+            let warning = "no member answered in time after the restore, so the lines of followed files that were read \
+                           after the backup may be stored twice";
+            status.warnings.push(warning.to_owned());
         }
         status.warnings.extend(self.ambiguous_ages.lock().iter().map(AmbiguousAge::warning));
         status.warnings.extend(self.stage_warnings.lock().iter().cloned());

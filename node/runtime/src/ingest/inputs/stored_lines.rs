@@ -10,6 +10,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -17,6 +18,7 @@ use tokio::sync::watch;
 use vigil_crdt::{LogStore, StoreError};
 use vigil_model::{BlockRef, Class, Record, Records, Timestamp};
 
+use super::InputState;
 use crate::base::clock::{self, Instant};
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::data_dir::POSITION_TIMES_FILE;
@@ -69,7 +71,7 @@ enum Backlog {
 
 impl StoredLines {
     /// Begins to look for the events if the node was restored a short while ago.
-    pub(crate) fn start(foundation: &Foundation, tasks: &Tasks) -> StoredLines {
+    pub(crate) fn start(foundation: &Foundation, tasks: &Tasks, state: Arc<InputState>) -> StoredLines {
         let file = foundation.settings.data_dir.join(POSITION_TIMES_FILE);
         let times = recent_times(&file).unwrap_or_else(|error| {
             warn_of_repeats(&error);
@@ -82,6 +84,7 @@ impl StoredLines {
         tasks.task(async move {
             if !waits_for_own_log(&rows).await {
                 warn_of_repeats(&"no member has returned the events that this node wrote after its backup");
+                state.may_repeat_lines.store(times.has_sources(), Ordering::Relaxed);
             }
             let found = blocking(move || {
                 // After a restart, the positions are no longer those of the backup.

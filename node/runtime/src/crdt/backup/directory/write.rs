@@ -133,14 +133,12 @@ impl Job<'_> {
     ) -> Result<(PathBuf, u64), BackupError> {
         let node = self.manifest.node.clone();
         let stored = bucket.pieces_of(&node)?;
-        let damages: Result<Vec<_>, _> = self.stores.list(self.dest)?.iter().map(Backup::known_damage).collect();
-        // Reading every shared file each time would cost as much as a whole backup.
-        let is_trusted = damages?.iter().all(Option::is_none);
         let new_bytes = self.add_files(names, progress, |from, path| {
             let (hash, bytes) = files::hash(from)?;
             let row = FileRow { path, bytes, blake3: hash.to_hex() };
+            // A damaged object would otherwise spoil every later backup, while pruning deletes the sound ones.
             let is_shared = bucket::has_file(&stored, &node, &row)
-                && (is_trusted || files::hash_of(bucket.download(&node, &row), from)? == (hash, bytes));
+                && files::hash_of(bucket.download(&node, &row), from)? == (hash, bytes);
             if is_shared {
                 return Ok((row, Novelty::Shared));
             }
