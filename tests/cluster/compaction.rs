@@ -11,6 +11,8 @@ const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 const DAYS_A_STEP: u32 = 5;
 /// The blocks of events that each member seals in a step.
 const BLOCKS_A_STEP: u64 = 6;
+/// About as many as a single node keeps once its upkeep has caught up.
+const CONTROL_RECORDS_MIN: u64 = 16;
 /// With the settings of [`at_once`], passes are a second apart.
 const SEVERAL_PASSES: Duration = Duration::from_secs(4);
 const FOR_A_MONTH: &str = "retention: {grace: 0s, logs: {age: 30d}, audit: {age: 30d}, findings: {age: 30d}}\n";
@@ -50,7 +52,9 @@ fn live(cluster: &Cluster, clock: &TestClock, days: u32) {
 fn stays_flat(cluster: &Cluster, clock: &TestClock) {
     let before: Vec<_> = cluster.running().map(size).collect();
     live(cluster, clock, 245);
-    for (site, before) in cluster.running().zip(before) {
+    for (site, mut before) in cluster.running().zip(before) {
+        // A node that is some passes behind has yet to write the records of those passes.
+        before[1] = before[1].max(CONTROL_RECORDS_MIN);
         let is_flat = |now: &[u64; 3]| now.iter().zip(before).all(|(now, before)| *now <= before * 3 / 2);
         // A busy machine may be some passes behind.
         let after_upkeep = |site: &Site| {
