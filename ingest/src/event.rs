@@ -17,6 +17,7 @@ use vigil_query::decolorize;
 use crate::limits::SAMPLE_BYTES_MAX;
 pub(crate) use vigil_query::stream::SOURCE;
 
+pub(crate) use self::roles::RARER_LEVELS;
 use self::roles::Roles;
 use self::time_search::TimeSearch;
 use crate::assumptions::Guesses;

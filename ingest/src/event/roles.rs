@@ -13,7 +13,8 @@ use crate::{DecoderConfig, Format, Refusal, Severity};
 const EVENTS_LEARNED_FROM: u8 = 16;
 /// Queries and Sigma rules use these names of the message, so the field is not renamed.
 const KEPT_MESSAGES: [&str; 5] = ["MESSAGE", "@message", "Msg", "formattedMessage", "displayMessage"];
-const LEVELS: [&str; 19] = [
+/// Names of the level beside [`roles::LEVEL`].
+pub(crate) const RARER_LEVELS: [&str; 19] = [
     "Level",
     "Ebene",
     "Niveau",
@@ -169,7 +170,7 @@ pub(super) fn plain_name(name: &str) -> String {
 
 /// Returns the field that holds a level and is named like one.
 fn level_name<'d>(draft: &'d Draft<'_>) -> Option<&'d str> {
-    let known = LEVELS.into_iter().find(|name| draft.fields.value(name).and_then(severity).is_some());
+    let known = RARER_LEVELS.into_iter().find(|name| draft.fields.value(name).and_then(severity).is_some());
     known.or_else(|| {
         // A single letter may mean anything.
         let is_level = |value| matches!(value, Value::Str(word) if word.len() > 1) && severity(value).is_some();

@@ -93,6 +93,11 @@ impl Adaptive {
     }
 }
 
+/// Joins cautiously in a log whose layout is not certain yet. One `ERROR: …` among plain lines must not swallow the rest.
+pub(crate) fn join_only_indented_lines(config: &mut DecoderConfig) {
+    config.multiline.get_or_insert(Multiline::usual(Rule::Indent, Format::Log));
+}
+
 fn joiner(decoder_config: &DecoderConfig) -> Option<Joiner> {
     if decoder_config.format == Format::Ndjson { None } else { Multiline::detected(decoder_config).map(Joiner::new) }
 }
@@ -304,8 +309,7 @@ impl Reader {
         }
         let is_known = self.earlier_layout == Some(next.layout);
         if next.format == Format::Log && confirmations < CONVINCING_LINES && !is_known {
-            // One `ERROR: …` among plain lines must not swallow all that follow.
-            next.multiline.get_or_insert(Multiline::usual(Rule::Indent, Format::Log));
+            join_only_indented_lines(&mut next);
         }
         sink.writer.decide(next.format, next.layout);
         self.format = next.format;

@@ -7,13 +7,13 @@ use super::{Item, Part, Reading, is_prose};
 use crate::detect::Decision;
 use crate::event::{EventWriter, MESSAGE};
 use crate::formats::Sink;
-use crate::formats::adaptive::{Adaptive, CONVINCING_LINES, Reader};
+use crate::formats::adaptive::{Adaptive, CONVINCING_LINES, Reader, join_only_indented_lines};
 use crate::formats::containers::CONTINUED_WITHIN;
 use crate::formats::mixed::is_object;
 use crate::limits::{DETECT_BYTES_MAX, DETECT_LINES_MAX};
 use crate::text::plain;
 use crate::traces::{Traces, is_trace};
-use crate::{Batch, DecoderConfig, Format, Layout, Multiline, Rule};
+use crate::{Batch, DecoderConfig, Format, Layout};
 
 /// A program writes the lines of one event at once, but an agent may take a while to read them.
 const JOINED_WITHIN_MS: u64 = 5_000;
@@ -261,8 +261,7 @@ fn detect(sample: &[String], config: &DecoderConfig, now: Timestamp) -> DecoderC
     if format == Format::Log {
         let heads = Vec::from_iter(sample.iter().filter(|line| layout.begins(line)));
         if heads.len() < CONVINCING_LINES && !heads.iter().any(|line| Layout::stamps(line)) {
-            // One `ERROR: …` among plain messages must not swallow all that follow.
-            detected.multiline.get_or_insert(Multiline::usual(Rule::Indent, Format::Log));
+            join_only_indented_lines(&mut detected);
         }
     }
     detected

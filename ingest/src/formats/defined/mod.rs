@@ -30,7 +30,7 @@ use super::mixed::{Mixed, is_object};
 use super::names::Names;
 use super::{LineParser, custom, logfmt};
 use crate::draft::{Draft, Mismatch};
-use crate::event::{MESSAGE, SOURCE, SOURCE_EXTRACTED};
+use crate::event::{MESSAGE, RARER_LEVELS, SOURCE, SOURCE_EXTRACTED};
 use crate::fields::Fields;
 use crate::time::SourceZone;
 use crate::{Pattern, Severity, json, time};
@@ -340,8 +340,9 @@ fn prefer_level_of_body(header_fields: usize, draft: &mut Draft<'_>) -> Result<(
     let is_of_body = |name: &&str| fields.iter().skip(header_fields).any(|(other, _)| other == *name);
     let candidates = CommonField::Level.candidates().iter().filter(|candidate| !candidate.is_line());
     // A ticket has a priority too, and Loki's level is only a guess.
-    let is_certain = |name: &&str| !["level", "priority", "PRIORITY", "detected_level"].contains(name);
-    let rare_names = candidates.map(|candidate| candidate.name).filter(is_certain).filter(is_of_body);
+    let is_certain = |name: &&str| !["level", "priority", "PRIORITY", "pri", "s", "detected_level"].contains(name);
+    let rare_names = candidates.map(|candidate| candidate.name).chain(RARER_LEVELS);
+    let rare_names = rare_names.filter(is_certain).filter(is_of_body);
     let mut names = roles::LEVEL[1..].iter().copied().chain(rare_names);
     let Some(level) = names.find_map(|name| Severity::of_word(fields.get(name)?.as_str()?)) else { return Ok(()) };
     let is_replaced = draft.fields.builder.iter().skip(header_fields).any(|(name, _)| name == "level");

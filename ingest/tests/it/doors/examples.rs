@@ -235,6 +235,7 @@ fn syslog_reads_the_level_of_a_forwarded_line() {
         "ERROR:root:no",
         "10:00:00.123 [main] ERROR c.Pay - no",
         r#"level=error msg="db down" no"#,
+        r#"{"@t":"2026-08-15T12:00:00Z","@mt":"db down","@l":"Error"}"#,
         r#"time=2026-08-15T12:00:00Z level=error msg="db down" user=al retry"#,
     ];
     for line in lines {
