@@ -122,6 +122,7 @@ fn holds_and_erasures_cover_what_a_search_shows() {
     site.client().ingest(EVENTS);
     let filter = "level:error message:one";
     assert_eq!(post(site, "/v1/privacy/holds", &json!({"name": "case-1", "filter": filter}))["filter"], filter);
+    assert_eq!(get(&site.client(), "/v1/privacy/report", &[("subject", "host:a")])["held"], 1);
     let erasure = post(site, "/v1/privacy/erase", &json!({"where": "host:a", "reason": "case-2"}));
     assert_eq!(erasure["held"], 1, "{erasure}");
     site.wait("the event without a hold is gone", |site| site.client().count("two") == 0);

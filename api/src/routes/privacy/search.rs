@@ -103,14 +103,13 @@ impl Search {
         Ok(ids)
     }
 
-    /// Counts all matching events, including by source and field.
+    /// Counts all matching events, including by source and field, and those under a legal hold.
     pub(super) async fn scan(&self, app: &App, find: &mut Finder<'_>) -> Result<(), Failure> {
         for pager in &mut self.pagers() {
             while let Some(page) = pager.next(app, find.deadline).await? {
                 note_gaps(&mut find.found, &page.answer, page.missing);
-                for row in &page.answer.rows {
-                    find.row(row, true);
-                }
+                let ids = page.answer.rows.iter().filter_map(|row| find.row(row, true)).collect();
+                find.found.held += find.deadline.limit(app.backend.erasure().held(ids)).await??;
             }
         }
         Ok(())
