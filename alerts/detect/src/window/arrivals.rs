@@ -17,6 +17,8 @@ use crate::{Example, Provenance};
 const PUNCTUAL_S: u32 = 15;
 /// The last windows of an episode that say how late its events come. An agent may send several windows at once.
 const RECENT_WINDOWS: i64 = 16;
+/// The arrival of events that are no news. They must still be listed, because no arrival at all means "unknown".
+const LONG_AGO: Timestamp = Timestamp::MIN;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Arrivals {
@@ -108,7 +110,7 @@ impl Arrivals {
             return Vec::new();
         }
         // If a later window has events, the punctual ones of these are no news.
-        let by = self.last_punctual.filter(|(number, _)| *number <= last).map_or(Timestamp::MIN, |(_, by)| by);
+        let by = self.last_punctual.filter(|(number, _)| *number <= last).map_or(LONG_AGO, |(_, by)| by);
         let late = self.late.range(first.max(last.saturating_sub(RECENT_WINDOWS))..=last);
         late.map(|(_, arrival)| *arrival).chain([Arrival { by, delay_s: 0 }]).collect()
     }

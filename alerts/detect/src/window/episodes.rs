@@ -11,6 +11,7 @@ use vigil_model::limits::EPISODE_EVIDENCE_MAX;
 use vigil_model::{Episode, EventId, GroupKey, IncidentId, NodeId, Timestamp};
 
 use super::WRITE_WITHIN;
+use super::outage::Heard;
 use super::plan::Plan;
 use super::runs::Run;
 use super::series::{Cell, Series};
@@ -142,26 +143,20 @@ impl Series {
         withdrawn
     }
 
-    /// Notes which episodes recover or have ended, so that they are reported again. `before_backlogs` takes the place
-    /// of `last_seen` while senders may still resend what a member has missed.
-    pub(super) fn note_endings(
-        &mut self,
-        plan: &Plan,
-        kept: i64,
-        complete: i64,
-        last_seen: &BTreeMap<NodeId, Timestamp>,
-        before_backlogs: Option<&BTreeMap<NodeId, Timestamp>>,
-    ) {
+    /// Notes which episodes recover or have ended, so that they are reported again.
+    pub(super) fn note_endings(&mut self, plan: &Plan, kept: i64, complete: i64, heard: &Heard<'_>) {
         let Some(latest) = self.reported.values().next_back() else { return };
-        let last_seen = before_backlogs.unwrap_or(last_seen);
-        let known_until = self.known_until(plan, latest, last_seen).min(complete);
+        let known_until = self.known_until(plan, latest, heard.until()).min(complete);
         for Run { first, last, mut occurrence } in self.runs(plan, kept, known_until) {
             let mut is_in_doubt = known_until.max(last) < complete;
             if plan.window.timing.is_none() {
                 // A shortfall ends with the first event that refutes it.
                 occurrence.ended = self.recovery_after(plan, last);
                 occurrence.clear_since = None;
-            } else if let Some(heard) = before_backlogs.and_then(|seen| self.heard_until(plan, last, seen)) {
+            } else if let Heard::BeforeBacklogs(seen) = heard
+                && !plan.window.test.is_shortfall()
+                && let Some(heard) = self.heard_until(last, seen)
+            {
                 // New events may overtake a backlog, and the gap before them then looks like a recovery.
                 is_in_doubt |= occurrence.ended.take_if(|ended| *ended > heard).is_some();
                 occurrence.clear_since.take_if(|since| occurrence.ended.is_none() && *since > heard);
@@ -179,16 +174,12 @@ impl Series {
             // A group that is no longer expected has not recovered.
             return self.recovery_after(plan, episode.last).map_or(episode.last, |_| i64::MAX);
         }
-        let heard = self.heard_until(plan, episode.last, last_seen);
+        let heard = self.heard_until(episode.last, last_seen);
         heard.map_or(i64::MAX, |heard| heard.0.saturating_sub(WRITE_WITHIN).div_euclid(plan.window.span) - 1)
     }
 
-    /// Returns the time up to which all has arrived from the members whose absence could end an episode that has held in
-    /// the window `last`. Those are the members that had events in it, and none for a shortfall.
-    fn heard_until(&self, plan: &Plan, last: i64, last_seen: &BTreeMap<NodeId, Timestamp>) -> Option<Timestamp> {
-        if plan.window.test.is_shortfall() {
-            return None;
-        }
+    /// Returns the time up to which all has arrived from the members that had events in the window `last`.
+    fn heard_until(&self, last: i64, last_seen: &BTreeMap<NodeId, Timestamp>) -> Option<Timestamp> {
         self.first_events(last, last).into_keys().filter_map(|node| last_seen.get(&node).copied()).min()
     }
 

@@ -10,7 +10,7 @@ use vigil_model::{Episode, EventId, GroupKey, NodeId, Timestamp};
 
 use super::anomaly::Replay;
 use super::episodes::Bounds;
-use super::outage::Lags;
+use super::outage::{Heard, Lags};
 use super::outlier::{self, Outliers};
 use super::plan::Plan;
 use super::series::Series;
@@ -371,6 +371,7 @@ impl RuleState {
     fn judge(&mut self, now: Timestamp, last_seen: &BTreeMap<NodeId, Timestamp>, lags: &Lags) -> Vec<Episode> {
         let Plan { window: Window { timing, grace, .. }, outage, .. } = self.plan;
         let before_backlogs = timing.and_then(|_| lags.before_backlogs(last_seen, outage, now, grace));
+        let heard = before_backlogs.map_or(Heard::Everything(last_seen), Heard::BeforeBacklogs);
         let complete = self.plan.complete(now);
         let is_over = complete > self.complete;
         self.complete = complete.max(self.complete);
@@ -400,7 +401,7 @@ impl RuleState {
             };
             if may_end {
                 let kept = self.floor.max(judged_from);
-                series.note_endings(&self.plan, kept, self.complete, last_seen, before_backlogs.as_ref());
+                series.note_endings(&self.plan, kept, self.complete, &heard);
             }
             if visits || may_end || !self.plan.only_grows {
                 changed.extend(series.take_changed(&self.plan, reported_from, last_seen));

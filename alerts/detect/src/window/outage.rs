@@ -27,6 +27,22 @@ impl Outage {
     }
 }
 
+/// Up to when the events of each member have arrived.
+pub(super) enum Heard<'a> {
+    Everything(&'a BTreeMap<NodeId, Timestamp>),
+    /// Senders may still resend what a member has missed after these times.
+    BeforeBacklogs(BTreeMap<NodeId, Timestamp>),
+}
+
+impl Heard<'_> {
+    pub(super) fn until(&self) -> &BTreeMap<NodeId, Timestamp> {
+        match self {
+            Heard::Everything(times) => times,
+            Heard::BeforeBacklogs(times) => times,
+        }
+    }
+}
+
 /// The last time for which each member was out of touch. It may have been down, so that its senders have a backlog.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Lags(BTreeMap<NodeId, Outage>);

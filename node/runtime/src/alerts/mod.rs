@@ -11,6 +11,7 @@ pub(crate) mod fork_alerts;
 pub(crate) mod language_model;
 pub(crate) mod metric_rules;
 pub(crate) mod notifying;
+mod outages;
 mod outbox;
 pub(crate) mod overflow;
 mod replica;

@@ -5,7 +5,6 @@
 //! the recent findings are read again at startup.
 
 mod erased;
-mod outages;
 mod recall;
 mod replay;
 
@@ -25,10 +24,10 @@ use vigil_watch::forwarded::EVENTS_MAX;
 use vigil_watch::{Body, CatchUp, DetectionRecord, Episodes, Load, LogEvaluator, Replica, RuleBook};
 
 use self::erased::Erased;
-pub(super) use self::outages::RoundStart;
 use self::recall::Recall;
 use self::replay::Backlog;
 use super::context::AlertContext;
+use super::outages::{self, RoundStart};
 use super::outbox::{BUSY, GATHER, Outbox};
 use super::replica::LocalReplica;
 use super::rule_health::{Evaluator, Trouble};
@@ -145,7 +144,7 @@ impl Detector {
             round_began: None,
             context,
         };
-        for outage in outages::before_start(&detector.context, now) {
+        for outage in outages::before_start(&*detector.context.store, detector.context.log, now) {
             tracing::debug!(from = %outage.from, until = %outage.until, "absence rules allow for this downtime");
             detector.episodes.note_outage(outage);
             detector.recall.add_outage(outage, &detector.active.book, now);
@@ -162,7 +161,7 @@ impl Detector {
         let now = clock::now();
         let round = RoundStart::at(now);
         if let Some(previous) = self.round_began.replace(round)
-            && let Some(outage) = outages::between(&self.context, previous, round)
+            && let Some(outage) = outages::between(&self.context.shared, previous, round)
         {
             self.episodes.note_outage(outage);
         }

@@ -9,10 +9,11 @@ use tokio::sync::watch;
 use vigil_lifecycle::Lack;
 use vigil_metrics::Samples;
 use vigil_metrics::rules::{Absences, AlertTracker, Group, ORIGIN, Output};
-use vigil_model::{GroupKey, NodeId};
+use vigil_model::{GroupKey, NodeId, Timestamp};
 
+use super::MetricRules;
 use super::round::Round;
-use super::{DOWNTIME_MS_MIN, MetricRules};
+use crate::alerts::outages;
 use crate::base::clock;
 
 /// The most by which a node waits longer than the one before it.
@@ -53,8 +54,7 @@ pub(super) async fn run(shared: Arc<MetricRules>, mut versions: watch::Receiver<
                 retire(&shared, gone, instant - group.offset_ms - 1).await;
             }
             () = clock::timer(Duration::from_millis(wait_ms.max(0).unsigned_abs())) => {
-                // Only a suspension of the process or its machine makes a timer so late.
-                if clock::now().millis() > due + DOWNTIME_MS_MIN {
+                if outages::lasted_until_timer(&shared.queries.shared, Timestamp::from_millis(due), clock::now()) {
                     *shared.returned.lock() = Some(clock::now());
                 }
                 let turn = shared.turns.acquire().await;

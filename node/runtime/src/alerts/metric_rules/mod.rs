@@ -27,6 +27,7 @@ use vigil_node::Refusal;
 use self::doubting::Withheld;
 use self::reporter::Reporter;
 use self::status::Outcome;
+use super::outages;
 use super::rules::Rules;
 use super::state::AlertState;
 use crate::base::clock;
@@ -37,9 +38,6 @@ use crate::index::promql::Promql;
 use crate::index::search::queries::Queries;
 use crate::index::series::SeriesStore;
 
-/// A shorter stop, such as a plain restart, is within the usual time between two samples.
-const DOWNTIME_MS_MIN: i64 = 10_000;
-
 /// What the tasks of all groups share.
 pub(crate) struct MetricRules {
     rules: Arc<Rules>,
@@ -48,7 +46,7 @@ pub(crate) struct MetricRules {
     queries: Arc<Queries>,
     reporter: Reporter,
     started: Timestamp,
-    /// When the node last came back after it was stopped or suspended for so long that series may seem to have ended.
+    /// When the node last came back after it was stopped, suspended or full, so that series may seem to have ended.
     returned: Mutex<Option<Timestamp>>,
     /// All groups are due at once, and must leave query slots to people.
     turns: Semaphore,
@@ -71,10 +69,7 @@ impl MetricRules {
         queries: Arc<Queries>,
         state: Arc<AlertState>,
     ) -> Arc<MetricRules> {
-        let own = foundation.identity.log;
-        let earlier = foundation.store.log_heads().into_iter().filter(|it| it.log.node == own.node && it.log != own);
-        let stopped = earlier.map(|head| head.sealed.time()).max();
-        let was_down = stopped.is_some_and(|at| at.plus_millis(DOWNTIME_MS_MIN) < clock::now());
+        let was_down = outages::was_down_before_start(&*foundation.store, foundation.identity.log, clock::now());
         Arc::new(MetricRules {
             returned: Mutex::new(was_down.then(clock::now)),
             rules,

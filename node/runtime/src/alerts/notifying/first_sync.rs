@@ -7,7 +7,7 @@ use vigil_respond::registrar::BlindSpots;
 use vigil_watch::FirstSync;
 
 use super::Responder;
-use crate::alerts::detection::RoundStart;
+use crate::alerts::outages::RoundStart;
 
 /// After a suspension, the links need this long to show what the node has missed. Until then it does nothing.
 const RECONNECTS_WITHIN: Duration = Duration::from_secs(5);
