@@ -90,7 +90,8 @@ fn section(routing: &Routing, beat: Seconds) -> String {
         let resolved = routing.without_resolutions != Some(name);
         format!("{name}: {{webhook: 'https://{name}.example/', resolved: {resolved}}}")
     };
-    let receivers = Vec::from_iter(RECEIVERS.into_iter().chain(PEOPLE).chain([LAST_RESORT]).map(receiver)).join(", ");
+    let names = RECEIVERS.into_iter().chain(PEOPLE).chain([LAST_RESORT]).filter(|name| routing.has_receiver(name));
+    let receivers = Vec::from_iter(names.map(receiver)).join(", ");
     let target = |target| match target {
         Target::Receiver(name) => format!("receiver: {name}"),
         Target::Policy => "policy: oncall".to_owned(),

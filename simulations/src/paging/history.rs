@@ -140,6 +140,8 @@ pub(super) struct Routing {
     /// The second route, for the host `db`.
     pub(super) database: Option<Target>,
     pub(super) without_resolutions: Option<&'static str>,
+    /// Whether a receiver is deleted once no route names it.
+    pub(super) is_tidy: bool,
     /// The first of six hours of the day in which the second route is muted.
     pub(super) muted_from: Option<i64>,
     /// Whether a silent host mutes its Sigma incidents.
@@ -205,6 +207,7 @@ impl Routing {
         critical: None,
         database: None,
         without_resolutions: None,
+        is_tidy: false,
         muted_from: None,
         inhibits: false,
         group_by: "rule",
@@ -218,6 +221,12 @@ impl Routing {
     pub(super) fn resolve_after(beat: Seconds) -> Seconds {
         144 * beat
     }
+
+    pub(super) fn has_receiver(&self, name: &str) -> bool {
+        let mut targets = [Some(self.default), self.critical, self.database].into_iter().flatten();
+        let is_named = targets.any(|target| matches!(target, Target::Receiver(named) if named == name));
+        is_named || !self.is_tidy || !RECEIVERS.contains(&name)
+    }
 }
 
 impl History {
@@ -226,7 +235,8 @@ impl History {
         let mut random = Random::new(seed);
         let beat = if random.chance(25) { 10 * MINUTE } else { MINUTE };
         let members = random.pick(&[1, 2, 3, 3]);
-        let mut draw = Draw { random, beat, rules: Vec::new(), routing: Routing::FIRST };
+        let routing = Routing { is_tidy: seed.is_multiple_of(3), ..Routing::FIRST };
+        let mut draw = Draw { random, beat, rules: Vec::new(), routing };
         let mut sequels = Random::new(!seed);
         let mut steps = vec![draw.configure(4)];
         for _ in 0..draw.random.within(1..4) {

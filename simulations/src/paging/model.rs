@@ -8,7 +8,9 @@ use std::ops::Range;
 
 use vigil_model::IncidentId;
 
-use super::history::{DAY, Decision, HOSTS, HOUR, Kind, Logic, MINUTE, Muted, PEOPLE, Routing, Rule, Seconds, Target};
+use super::history::{
+    DAY, Decision, HOSTS, HOUR, Kind, Logic, MINUTE, Muted, PEOPLE, RECEIVERS, Routing, Rule, Seconds, Target,
+};
 
 /// Long before any history.
 const NEVER: Seconds = -1_000 * DAY;
@@ -62,6 +64,8 @@ pub(super) struct Model {
     pub(super) configured: Seconds,
     /// The last time at which each receiver did not want resolutions.
     without_resolutions: BTreeMap<&'static str, Seconds>,
+    /// The last time at which each receiver did not exist.
+    removed: BTreeMap<&'static str, Seconds>,
     pub(super) silences: Vec<(Muted, Range<Seconds>)>,
     pub(super) decisions: Vec<(IncidentId, Decision, Seconds)>,
     pub(super) restarted: Seconds,
@@ -75,7 +79,7 @@ pub(super) struct Model {
 
 impl Model {
     pub(super) fn new(beat: Seconds) -> Model {
-        let (batches, rules, choices, without_resolutions, silences, decisions) = Default::default();
+        let (batches, rules, choices, without_resolutions, removed, silences, decisions) = Default::default();
         let routing = Routing::FIRST;
         Model {
             beat,
@@ -85,6 +89,7 @@ impl Model {
             routing,
             configured: NEVER,
             without_resolutions,
+            removed,
             silences,
             decisions,
             restarted: NEVER,
@@ -119,6 +124,8 @@ impl Model {
 
     pub(super) fn configure(&mut self, routing: Routing, now: Seconds) {
         self.without_resolutions.extend(self.routing.without_resolutions.map(|receiver| (receiver, now)));
+        let removed = RECEIVERS.into_iter().filter(|receiver| !self.routing.has_receiver(receiver));
+        self.removed.extend(removed.map(|receiver| (receiver, now)));
         self.routing = routing;
         self.configured = now;
     }
@@ -393,9 +400,15 @@ impl Model {
         PEOPLE[(self.routing.first_on_call + (at / DAY) as usize) % PEOPLE.len()]
     }
 
-    pub(super) fn has_wanted_resolutions_since(&self, receiver: &str, since: Seconds) -> bool {
-        self.routing.without_resolutions != Some(receiver)
-            && self.without_resolutions.get(receiver).is_none_or(|at| *at < since)
+    /// Whether a receiver that has heard of an incident at that time is certain to hear its end.
+    pub(super) fn is_owed_ends_since(&self, receiver: &str, since: Seconds) -> bool {
+        let has_wanted_them = self.routing.without_resolutions != Some(receiver)
+            && self.without_resolutions.get(receiver).is_none_or(|at| *at < since);
+        let was_removed =
+            !self.routing.has_receiver(receiver) || self.removed.get(receiver).is_some_and(|at| *at >= since);
+        // Members keep a removed receiver only in memory.
+        let may_be_forgotten = was_removed && (self.restarted >= since || self.was_disturbed_since(since));
+        has_wanted_them && !may_be_forgotten
     }
 }
 

@@ -132,7 +132,7 @@ impl Heard {
         // Each side of a partition has had a thread, or the receiver was not told the end of one. Both are closed.
         let opened = seconds(incident.case.filing.opened);
         let may_have_two_threads = status == Status::Resolved
-            && (model.was_disturbed_since(opened) || !model.has_wanted_resolutions_since(receiver, opened));
+            && (model.was_disturbed_since(opened) || !model.is_owed_ends_since(receiver, opened));
         heard != status
             || may_have_two_threads
             || is_reminder
@@ -261,7 +261,7 @@ impl Heard {
             let mut threads = self.open_threads.iter().filter(|((of, _), _)| of == receiver);
             let is_open = threads.any(|(_, fired)| incident.names.iter().any(|name| fired.contains(name)));
             let is_waiting =
-                |(at, status)| is_open && status == Status::Firing && model.has_wanted_resolutions_since(receiver, at);
+                |(at, status)| is_open && status == Status::Firing && model.is_owed_ends_since(receiver, at);
             ensure(
                 !self.last(incident, receiver).is_some_and(is_waiting),
                 "whoever has heard that it fires hears its end",

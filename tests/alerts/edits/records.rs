@@ -85,6 +85,24 @@ fn a_receiver_hears_the_end_although_the_level_now_routes_elsewhere() {
 }
 
 #[test]
+fn a_receiver_hears_the_end_although_it_has_been_removed() {
+    let pager = Receiver::start();
+    let scene = Scene::start(|_| ());
+    activate(scene.site(), "receivers/pager", &format!("webhook: {}", pager.url));
+    activate(scene.site(), "routes/errors", "{match: rule=errors, receiver: pager}");
+    scene.activate("errors", SIGMA);
+    scene.log("web-1", "error", 1, Duration::ZERO);
+    scene.site().hurry("the pager has it", |_| heard(&pager, "errors") == ["firing"]);
+    for document in ["routes/errors", "receivers/pager"] {
+        assert_eq!(scene.site().post(&format!("/v1/documents/{document}/deactivate"), "{}").0, 200);
+    }
+    scene.rest();
+
+    decide(scene.site(), &of_rule(scene.site(), "errors")[0], "resolve");
+    scene.site().hurry("the pager hears the end", |_| heard(&pager, "errors") == ["firing", "resolved"]);
+}
+
+#[test]
 fn a_silence_on_one_host_does_not_cover_the_errors_of_another() {
     let scene = Scene::start(|_| ());
     scene.activate("errors", &errors_rule("when: count >= 1").replace("1m", "1d"));

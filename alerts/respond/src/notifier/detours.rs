@@ -78,7 +78,7 @@ impl Notifier {
     }
 
     fn keeps_alerts_open(&self, via: &str) -> bool {
-        self.settings.receivers.get(via).is_some_and(|receiver| receiver.keeps_alerts_open())
+        self.settings.present_or_former(via).is_some_and(|receiver| receiver.keeps_alerts_open())
     }
 
     /// Returns the channel that has the thread that is to be closed: a paging service, or else the first.

@@ -32,8 +32,10 @@ impl Survey {
         // Whoever has heard that it fires is owed its end, wherever the routes lead by then.
         let mut open_threads = incidents.open_threads(&incident.names, now);
         if !incident.state.is_over() {
-            self.removed_receivers.extend(notifier.removed_among(&open_threads));
+            self.lost_receivers.extend(notifier.lost_among(&open_threads));
         }
+        let former = open_threads.iter().filter(|(_, sent)| settings.former_receivers.contains_key(&sent.via));
+        self.former_receivers_in_use.extend(former.map(|(_, sent)| sent.via.clone()));
         open_threads.retain(|(_, sent)| settings.wants_resolved(&sent.via) && !follow_ups.is_undeliverable(sent));
         for (_, sent) in &open_threads {
             leads.entry(&sent.receiver).or_insert(Lead::FORMER);
@@ -150,24 +152,23 @@ impl Survey {
 }
 
 impl Notifier {
-    /// Returns the names of the channels in which this node has left these threads open, and that it no longer has.
-    pub(super) fn removed_among(&self, open_threads: &[(LastNotified, &NoticeRecord)]) -> BTreeSet<String> {
+    /// Returns the names of the channels in which this node has left these threads open, and that it no longer knows.
+    pub(super) fn lost_among(&self, open_threads: &[(LastNotified, &NoticeRecord)]) -> BTreeSet<String> {
         let is_own = |sent: &NoticeRecord| {
             self.incidents
                 .sent_in(&sent.thread)
                 .any(|(recorded, it)| recorded.author() == self.me && it.via == sent.via)
         };
-        let is_removed = |sent: &&NoticeRecord| {
+        let is_lost = |sent: &&NoticeRecord| {
             // A person who has left needs no end.
-            !self.settings.receivers.contains_key(&sent.via) && person_of(&sent.via).is_none() && is_own(sent)
+            self.settings.present_or_former(&sent.via).is_none() && person_of(&sent.via).is_none() && is_own(sent)
         };
-        let removed = open_threads.iter().map(|(_, sent)| *sent).filter(is_removed);
-        removed.map(|sent| sent.via.clone()).collect()
+        open_threads.iter().map(|(_, sent)| *sent).filter(is_lost).map(|sent| sent.via.clone()).collect()
     }
 
-    /// Returns the channels that have heard of an ongoing incident, and were then removed or renamed.
-    pub fn removed_receivers(&self) -> &BTreeSet<String> {
-        &self.removed_receivers
+    /// Returns the channels that have heard of an ongoing incident, and were removed or renamed before this node's start.
+    pub fn lost_receivers(&self) -> &BTreeSet<String> {
+        &self.lost_receivers
     }
 
     /// Returns what a receiver is owed about an incident. `open_thread` is one in which it has heard that it fires.

@@ -123,7 +123,7 @@ pub struct Notifier {
     unconfirmed: receipts::Unconfirmed,
     /// [`Survey::steady`] as of the last evaluation.
     steady: BTreeSet<IncidentId>,
-    removed_receivers: BTreeSet<String>,
+    lost_receivers: BTreeSet<String>,
     /// The incidents that an evaluation surveys, so that its cost does not grow with history. See [`Survey::unsettled`].
     unsettled: BTreeSet<IncidentId>,
     uplink: lost_uplink::Uplink,
@@ -164,7 +164,7 @@ impl Notifier {
             obstacles: Obstacles::default(),
             unconfirmed: BTreeMap::new(),
             steady: BTreeSet::new(),
-            removed_receivers: BTreeSet::new(),
+            lost_receivers: BTreeSet::new(),
             unsettled: BTreeSet::new(),
             uplink: lost_uplink::Uplink::default(),
             unexplained: explanations::Unexplained::default(),
@@ -183,8 +183,9 @@ impl Notifier {
 
     /// Replaces the settings. Receivers that refused are tried again.
     pub fn set_settings(&mut self, settings: Settings, now: Timestamp) {
-        self.pacer.configure(&settings);
-        self.settings = settings;
+        let earlier = std::mem::replace(&mut self.settings, settings);
+        self.settings.keep_receivers_of(earlier);
+        self.pacer.configure(&self.settings);
         self.obstacles.forget_refusals();
         self.registrar.review_all(now);
         self.unsettle_all();
@@ -416,7 +417,7 @@ impl Notifier {
 
     /// Returns the timeout of one attempt to notify a receiver, in milliseconds.
     fn time_limit(&self, via: &str) -> i64 {
-        let by_mail = self.settings.receivers.get(via).is_some_and(Receiver::is_mail);
+        let by_mail = self.settings.present_or_former(via).is_some_and(Receiver::is_mail);
         if by_mail { ATTEMPT_BY_MAIL } else { ATTEMPT }
     }
 
@@ -468,7 +469,8 @@ impl Notifier {
     /// Remembers which incidents the next evaluation must look at, and which evidence need not trigger one.
     fn prepare_next_survey(&mut self, survey: &Survey, now: Timestamp) {
         self.steady = survey.steady();
-        self.removed_receivers.clone_from(&survey.removed_receivers);
+        self.lost_receivers.clone_from(&survey.lost_receivers);
+        self.forget_former_receivers(survey);
         self.unsettled = survey.unsettled(&self.incidents, &self.settings, now);
         self.in_flight.clear();
         // A notification in flight is watched until its record is in the log, even if its incidents have ended.
@@ -477,6 +479,14 @@ impl Notifier {
             self.in_flight.entry(flight.notice_record.notice).or_default().push(*topic);
             self.unsettled.extend(flight.notice_record.notified.iter().map(|notified| notified.incident));
         }
+    }
+
+    /// Forgets the removed channels that have heard the ends of all their threads.
+    fn forget_former_receivers(&mut self, survey: &Survey) {
+        let flights = || self.deliveries.values().filter_map(|delivery| delivery.flight.as_ref());
+        self.settings.former_receivers.retain(|id, _| {
+            survey.former_receivers_in_use.contains(id) || flights().any(|flight| flight.notice_record.via == *id)
+        });
     }
 
     /// Sends the topic's notification if it is due, and returns when to evaluate the topic again.

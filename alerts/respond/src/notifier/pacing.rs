@@ -83,7 +83,7 @@ impl Pacer {
     }
 
     pub(super) fn configure(&mut self, settings: &Settings) {
-        self.limits.retain(|via, _| settings.receivers.contains_key(via));
+        self.limits.retain(|via, _| settings.present_or_former(via).is_some());
         for (via, receiver) in &settings.receivers {
             let pace = pace_of(&receiver.channel);
             self.limits.entry(via.clone()).or_insert_with(|| Limit::new(pace)).pace = pace;

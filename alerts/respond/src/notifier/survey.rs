@@ -13,14 +13,17 @@ use crate::incidents::{Incident, Incidents, State};
 use crate::settings::{Inhibition, Settings};
 
 /// Incidents as of now, sorted into topics.
+#[derive(Default)]
 pub(super) struct Survey {
     pub(super) incidents: Vec<Incident>,
     pub(super) topics: BTreeMap<TopicId, Topic>,
     pub(super) escalations: Vec<Escalation>,
     /// When the next page of a step that was already taken becomes due.
     pub(super) next_page: Option<Timestamp>,
-    /// See [`Notifier::removed_receivers`].
-    pub(super) removed_receivers: BTreeSet<String>,
+    /// See [`Notifier::lost_receivers`].
+    pub(super) lost_receivers: BTreeSet<String>,
+    /// Those of [`Settings::former_receivers`] that have open threads.
+    pub(super) former_receivers_in_use: BTreeSet<String>,
 }
 
 /// An incident that a route leads to a policy.
@@ -80,8 +83,7 @@ impl Survey {
     pub(super) fn new(surveyed: Vec<Incident>, notifier: &Notifier, now: Timestamp) -> Survey {
         let Notifier { settings, registrar, .. } = notifier;
         let inhibited = inhibited(&settings.inhibitions, &surveyed);
-        let (topics, escalations, removed_receivers) = Default::default();
-        let mut survey = Survey { topics, incidents: surveyed, escalations, next_page: None, removed_receivers };
+        let mut survey = Survey { incidents: surveyed, ..Survey::default() };
         for (place, inhibited) in inhibited.into_iter().enumerate() {
             let undecided = registrar.is_undecided(survey.incidents[place].id).then_some(Suppression::Undecided);
             let suppression = undecided.or(inhibited.map(Suppression::Inhibited));

@@ -136,7 +136,7 @@ impl Topic {
     /// Moves the incidents that have ended to a topic of their own, if others keep the thread open. A paging service
     /// has only one alert for the whole thread, and a partial end is not worth a call.
     pub(super) fn split_off_ends(&mut self, incidents: &[Incident], settings: &Settings) -> Option<Topic> {
-        let receiver = settings.receivers.get(&self.receiver).filter(|receiver| receiver.resolved)?;
+        let receiver = settings.present_or_former(&self.receiver).filter(|receiver| receiver.resolved)?;
         if receiver.is_alarming() || !self.is_known_to_go_on(incidents) {
             return None;
         }

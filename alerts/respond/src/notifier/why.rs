@@ -38,8 +38,10 @@ impl Notifier {
             sentences.push(format!("At least {count} events matched: there were more than are retained."));
         }
         sentences.extend(self.past(incident));
-        for name in self.removed_among(&self.incidents.open_threads(&incident.names, now)) {
-            sentences.push(format!("{name} has been removed or renamed since, so it is not told of the end."));
+        for name in self.lost_among(&self.incidents.open_threads(&incident.names, now)) {
+            sentences.push(format!(
+                "{name} was removed or renamed before this node started, so it cannot tell it of the end."
+            ));
         }
         let topics = survey.topics.values();
         let meant = topics.flat_map(|topic| topic.entries.iter().map(move |entry| (topic, entry)));

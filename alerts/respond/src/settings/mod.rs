@@ -22,7 +22,7 @@ pub(crate) use read::{items, period_of};
 pub use route::{Destination, GroupBy, Route};
 pub use times::{Period, Times};
 
-use crate::escalation::Policy;
+use crate::escalation::{Policy, person_of};
 use crate::people::People;
 
 /// The parsed `alerts:` section. Durations are in milliseconds.
@@ -52,6 +52,8 @@ pub struct Settings {
     pub names: BTreeMap<String, Vec<String>>,
     /// Keyed by channel id.
     pub receivers: BTreeMap<String, Receiver>,
+    /// Channels that were removed or renamed. The notifier keeps them for as long as it owes them the end of an incident.
+    pub former_receivers: BTreeMap<String, Receiver>,
     /// The channels through which this node cannot send, each with the reason. Other nodes go first.
     pub unavailable: BTreeMap<String, String>,
     pub people: Arc<People>,
@@ -149,6 +151,7 @@ impl Default for Settings {
             explain_to: Vec::new(),
             names: BTreeMap::new(),
             receivers: BTreeMap::new(),
+            former_receivers: BTreeMap::new(),
             unavailable: BTreeMap::new(),
             people: Arc::default(),
             routes: Vec::new(),
@@ -173,9 +176,21 @@ impl Settings {
         lint::hints(self)
     }
 
-    /// Whether a channel exists, and is told when incidents end.
+    /// Takes over the channels that the `earlier` settings had. A person who has left needs no ends.
+    pub(crate) fn keep_receivers_of(&mut self, earlier: Settings) {
+        let all = earlier.former_receivers.into_iter().chain(earlier.receivers);
+        let removed = all.filter(|(id, _)| !self.receivers.contains_key(id) && person_of(id).is_none());
+        self.former_receivers = removed.map(|(id, receiver)| (id, Receiver { fallback: None, ..receiver })).collect();
+    }
+
+    /// Returns a channel through which this node can end a thread, even if nothing leads to it any more.
+    pub(crate) fn present_or_former(&self, channel: &str) -> Option<&Receiver> {
+        self.receivers.get(channel).or_else(|| self.former_receivers.get(channel))
+    }
+
+    /// Whether a channel is known, and is told when incidents end.
     pub(crate) fn wants_resolved(&self, channel: &str) -> bool {
-        self.receivers.get(channel).is_some_and(|receiver| receiver.resolved)
+        self.present_or_former(channel).is_some_and(|receiver| receiver.resolved)
     }
 
     /// Returns for how long a notification is retried.

@@ -2,7 +2,7 @@
 
 use expect_test::{Expect, expect};
 use vigil_model::IncidentId;
-use vigil_respond::{ActionKind, Decision, Outcome, Silence, WithheldReason};
+use vigil_respond::{ActionKind, Decision, Outcome, Settings, Silence, Status, WithheldReason};
 
 use crate::escalation::add_dora;
 use crate::support::{START, after, case, settings};
@@ -207,21 +207,44 @@ fn a_notification_names_users_instead_of_their_ids() {
     assert_eq!(last.notice.acknowledged_by, ["Dora", "an unknown user"]);
 }
 
-#[test]
-fn a_receiver_that_is_renamed_during_an_incident_is_named() {
-    let named = |name| {
-        settings(&format!("receivers: {{{name}: {{webhook: 'https://a.example'}}}}\nroute: {{receiver: {name}}}"))
-    };
-    let mut world = World::new(1, Plan::new(1, named("pager")));
+fn only_receiver(name: &str) -> Settings {
+    settings(&format!("receivers: {{{name}: {{webhook: 'https://a.example'}}}}\nroute: {{receiver: {name}}}"))
+}
+
+/// Returns a node that has told the receiver `pager` of an incident.
+fn after_a_page() -> (World, IncidentId) {
+    let mut world = World::new(1, Plan::new(1, only_receiver("pager")));
     let disk = case("disk", "db1", START, START);
     let id = disk.episode.id;
     world.see(0, disk);
     world.run_to(60);
-    assert!(world.notifier(0).removed_receivers().is_empty());
+    (world, id)
+}
 
-    world.configure(0, named("oncall"));
+#[test]
+fn a_receiver_that_is_renamed_during_an_incident_hears_only_its_end() {
+    let (mut world, id) = after_a_page();
+    world.configure(0, only_receiver("oncall"));
     world.run_to(120);
-    assert_eq!(Vec::from_iter(world.notifier(0).removed_receivers()), ["pager"]);
+    world.configure(0, only_receiver("oncall"));
+    world.run_to(6 * 3_600);
+    assert!(world.notifier(0).lost_receivers().is_empty());
+    world.act(0, ActionKind::Incident(id, Decision::Resolve));
+    world.run_to(7 * 3_600);
+
+    let to_pager = world.deliveries.iter().filter(|delivery| delivery.receiver == "pager");
+    assert_eq!(Vec::from_iter(to_pager.map(|delivery| delivery.notice.status)), [Status::Firing, Status::Resolved]);
+    assert!(world.notifier(0).settings().former_receivers.is_empty());
+}
+
+#[test]
+fn a_receiver_that_was_renamed_before_the_start_is_named() {
+    let (mut world, id) = after_a_page();
+    world.plan.settings = only_receiver("oncall");
+    world.kill(0);
+    world.start(0);
+    world.run_to(120);
+    assert_eq!(Vec::from_iter(world.notifier(0).lost_receivers()), ["pager"]);
     let why = world.notifier(0).why(&id, world.now).join("\n");
-    assert!(why.contains("pager has been removed or renamed"), "{why}");
+    assert!(why.contains("pager was removed or renamed"), "{why}");
 }

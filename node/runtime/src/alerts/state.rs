@@ -42,8 +42,8 @@ pub(crate) struct AlertState {
     pub(super) overflow: OverflowTracker,
     /// Members with an open incident about them.
     pub(super) member_problems: Mutex<Vec<(NodeId, MemberProblem)>>,
-    /// The receivers that were removed or renamed after they had heard of an ongoing incident.
-    pub(super) removed_receivers: Mutex<BTreeSet<String>>,
+    /// See [`Notifier::lost_receivers`](vigil_respond::Notifier::lost_receivers).
+    pub(super) lost_receivers: Mutex<BTreeSet<String>>,
 }
 
 impl AlertState {
@@ -63,7 +63,7 @@ impl AlertState {
             rule_health: RuleHealth::default(),
             overflow: OverflowTracker::default(),
             member_problems: Mutex::default(),
-            removed_receivers: Mutex::default(),
+            lost_receivers: Mutex::default(),
         }
     }
 }

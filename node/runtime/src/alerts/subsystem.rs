@@ -202,10 +202,11 @@ impl Subsystem for Alerts {
         status.warnings.extend(self.newer_duration_warning());
         status.warnings.extend(self.context.state.alerting.warnings());
         status.warnings.extend(self.escalation_warning());
-        status.warnings.extend(self.context.state.removed_receivers.lock().iter().map(|name| {
+        status.warnings.extend(self.context.state.lost_receivers.lock().iter().map(|name| {
             format!(
-                "the receiver {name} was removed or renamed, or its list of channels changed, during an incident, so it \
-                 cannot be told of the end; undo that until the incident is over, or close the alert there by hand"
+                "the receiver {name} was removed or renamed, or its list of channels changed, during an incident, and \
+                 this node has restarted since, so it cannot tell it of the end; undo that change until the incident is \
+                 over, or close the alert there by hand"
             )
         }));
         status.advice.extend(self.quoting_advice());

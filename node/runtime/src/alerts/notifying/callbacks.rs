@@ -24,7 +24,7 @@ pub(super) async fn serve(
         CallbackService::PagerDuty => Service::PagerDuty,
     };
     let receivers = incidents.state.alerting.receivers();
-    let (_, settings) = incidents.state.alerting.settings();
+    let settings = incidents.state.alerting.routing().settings.clone();
     let CallbackRequest { query, signature, body, .. } = &request;
     let signers = receivers.verify(&Callback { service, base_url: settings.url.as_deref(), query, signature, body });
     if signers.is_empty() {

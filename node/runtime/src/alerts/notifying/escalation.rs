@@ -24,7 +24,7 @@ const SIGN_IN: &str = "sign in to acknowledge the incident";
 impl EscalationBackend for IncidentService {
     fn preview(&self, request: PolicyPreviewRequest) -> Boxed<'static, Answer<PolicyPreview>> {
         let state = self.state.clone();
-        let work = move || preview(&state.alerting.settings().1, &request, clock::now());
+        let work = move || preview(&state.alerting.routing().settings, &request, clock::now());
         Box::pin(async move { flat(blocking(work).await) })
     }
 

@@ -43,7 +43,7 @@ use vigil_crdt::StoreError;
 use vigil_crdt::control::Erasures;
 use vigil_model::{Class, LogId, Timestamp};
 use vigil_respond::alerts::truncated;
-use vigil_respond::channel::Receiver;
+use vigil_respond::channel::{Receiver, Receivers};
 use vigil_respond::limits::NOTICE_LINE_BYTES_MAX;
 use vigil_respond::registrar::Proposal;
 use vigil_respond::{Action, ActionKind, Case, Effect, Entry, Handovers, Input, Notice, Notifier, Status};
@@ -107,6 +107,10 @@ pub(crate) struct Responder {
     reported_clones: BTreeSet<LogId>,
     /// Version of the alert settings in effect.
     settings: u64,
+    /// The channels of those settings.
+    receivers: Arc<Receivers>,
+    /// For each removed channel that the notifier still owes an end, the last channels that it was among.
+    former_receivers: BTreeMap<String, Arc<Receivers>>,
     /// State last sent to subscribers, by id; `None` while there are no subscribers.
     broadcast_state: Option<BTreeMap<String, Change>>,
     broadcast_at: Timestamp,
@@ -117,7 +121,8 @@ impl Responder {
     fn begin(context: AlertContext, mut old_records: OldRecords) -> Result<Responder, StoreError> {
         let now = clock::now();
         let durable = context.shared.durable.load(Ordering::Acquire);
-        let (version, settings) = context.state.alerting.settings();
+        let (version, routing) = context.state.alerting.versioned_routing();
+        let settings = routing.settings.clone();
         // The first decisions must not be made without the assets.
         context.state.assets.refresh();
         let store = context.store.clone();
@@ -144,6 +149,8 @@ impl Responder {
             withheld: WithheldLog::default(),
             reported_clones: BTreeSet::new(),
             settings: version,
+            receivers: routing.receivers.clone(),
+            former_receivers: BTreeMap::new(),
             broadcast_state: None,
             broadcast_at: Timestamp::MIN,
             context,
@@ -210,6 +217,7 @@ impl Responder {
             self.note_overflow(now);
             self.report_member_problems(now);
             self.report_clone(now);
+            self.follow_removed_receivers();
             let kept_for = self.context.retention.rules().classes.get(&Class::Findings).and_then(|rule| rule.age);
             self.notifier.set_retention(kept_for, now);
             self.keep_old_records(now);
@@ -219,7 +227,6 @@ impl Responder {
             self.feed_notifier(Input::Wake);
         }
         self.withheld.log_changes(&self.notifier);
-        self.context.state.removed_receivers.lock().clone_from(self.notifier.removed_receivers());
         self.broadcast_changes(now);
         self.outbox.advance();
     }
@@ -238,13 +245,25 @@ impl Responder {
         }
     }
 
+    fn follow_settings(&mut self) {
+        let (version, routing) = self.context.state.alerting.versioned_routing();
+        self.settings = version;
+        self.notifier.set_settings(routing.settings.clone(), clock::now());
+        let earlier = std::mem::replace(&mut self.receivers, routing.receivers.clone());
+        let with_channels = |id: &String| (id.clone(), self.former_receivers.get(id).unwrap_or(&earlier).clone());
+        self.former_receivers = self.notifier.settings().former_receivers.keys().map(with_channels).collect();
+    }
+
+    fn follow_removed_receivers(&mut self) {
+        self.former_receivers.retain(|id, _| self.notifier.settings().former_receivers.contains_key(id));
+        self.context.state.lost_receivers.lock().clone_from(self.notifier.lost_receivers());
+    }
+
     /// Applies all that may forbid or change a notification. It comes before every input that may cause one.
     fn catch_up(&mut self) {
         self.context.state.alerting.refresh();
         if self.context.state.alerting.version() != self.settings {
-            let (version, settings) = self.context.state.alerting.settings();
-            self.settings = version;
-            self.notifier.set_settings(settings, clock::now());
+            self.follow_settings();
         }
         let inventory = self.context.state.assets.inventory();
         if !Arc::ptr_eq(&inventory, self.notifier.inventory()) {
@@ -338,7 +357,7 @@ impl Responder {
                 }
                 Effect::Send { receiver, first, id, mut notice } => {
                     self.add_links(&mut notice);
-                    let receivers = self.context.state.alerting.receivers();
+                    let receivers = self.former_receivers.get(&receiver).unwrap_or(&self.receivers).clone();
                     self.add_lines(&mut notice, receivers.resolve(&receiver).ok().map(|(channel, _)| channel));
                     notice.acknowledge_url = self.acknowledge_url(&notice, &receiver);
                     let courier = self.context.state.courier.clone();

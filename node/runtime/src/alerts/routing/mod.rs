@@ -12,7 +12,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
-use vigil_respond::Settings;
 use vigil_respond::channel::Receivers;
 use vigil_respond::routing::{Part, Problem, Replicated, Routing};
 use vigil_settings::Alerts;
@@ -153,9 +152,9 @@ impl Alerting {
     }
 
     /// Returns the configuration version, and the receivers and routes.
-    pub(crate) fn settings(&self) -> (u64, Settings) {
+    pub(crate) fn versioned_routing(&self) -> (u64, Arc<Routing>) {
         let current = self.current.read();
-        (current.version, current.routing.settings.clone())
+        (current.version, current.routing.clone())
     }
 
     /// Returns the configuration version.
