@@ -297,7 +297,8 @@ impl Watcher {
         turns.sort_by_key(|(_, file, is_awaited)| {
             let (path, is_packed) = names::unpacked(&file.path);
             let is_rotated = compressed.contains(path) || *is_awaited || file.outside || file.log.is_some();
-            (file.has_name && !is_rotated, is_packed)
+            // Of rotated files with equal lines, a later one must not take the position that belongs to an earlier one.
+            (file.has_name && !is_rotated, is_packed, is_rotated.then_some(file.written))
         });
         for (id, file, is_awaited) in turns {
             if !self.make_place(1) {

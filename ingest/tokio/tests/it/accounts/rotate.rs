@@ -165,21 +165,28 @@ pub(super) struct Disk {
     freed: Vec<PathBuf>,
     /// An inode is free only if nobody has the file open.
     pub(super) reuses_inodes: bool,
+    /// Empty files, whose inodes new files get from the last to the first.
+    reserved: Vec<PathBuf>,
 }
 
 impl Disk {
     pub(super) fn new(root: &Path, clock: &Clock) -> Disk {
         let spare = root.join("spare/inodes/here");
         fs::create_dir_all(&spare).unwrap();
-        Disk { clock: clock.clone(), spare, times_at_copy: BTreeMap::new(), freed: Vec::new(), reuses_inodes: false }
+        let (times_at_copy, freed, reserved) = Default::default();
+        Disk { clock: clock.clone(), spare, times_at_copy, freed, reuses_inodes: false, reserved }
+    }
+
+    /// Gives each of the next files a lower inode than the one before, as may happen where inodes are reused.
+    pub(super) fn count_inodes_down(&mut self, files: usize) {
+        self.reserved = Vec::from_iter((0..files).map(|number| self.spare.join(format!("reserved-{number}"))));
+        self.reserved.iter().for_each(|path| drop(File::create(path).unwrap()));
     }
 
     pub(super) fn create(&mut self, path: &Path) -> File {
         fs::create_dir_all(path.parent().unwrap()).unwrap();
-        if self.reuses_inodes
-            && let Some(freed) = self.freed.pop()
-        {
-            fs::rename(freed, path).unwrap();
+        if let Some(spare) = self.reserved.pop().or_else(|| self.freed.pop_if(|_| self.reuses_inodes)) {
+            fs::rename(spare, path).unwrap();
         }
         self.date(&File::create(path).unwrap());
         open(path)

@@ -10,7 +10,7 @@ use tempfile::TempDir;
 use vigil_ingest::{Format, InputKind, Kubernetes, Spec};
 
 use super::reader::{Clock, Reader};
-use super::rotate::{Action, Disk, open};
+use super::rotate::{Action, Compress, Disk, Method, Naming, OldDir, Style, open};
 use crate::lines;
 
 /// A directory and a reader.
@@ -508,4 +508,25 @@ fn a_line_that_each_rotated_file_has_counts_for_each() {
     (0..3).for_each(|_| scene.rotate("backup ok\n"));
     scene.start(scene.spec("app.log"));
     assert_eq!(scene.finish(), (4, 0));
+}
+
+#[test]
+fn a_line_that_each_compressed_file_has_counts_once_for_each() {
+    for compress in [Compress::AtOnce, Compress::Delayed] {
+        for pause in [1, 3, 7, 20] {
+            let style =
+                Style { method: Method::Create, compress, olddir: OldDir::None, naming: Naming::Number, keep: 9 };
+            let mut scene = Scene::new();
+            scene.disk.count_inodes_down(20);
+            scene.write("app.log", "");
+            scene.start(scene.spec("app.log"));
+            let log = scene.path("app.log");
+            for turn in 0..6 {
+                scene.disk.append(&open(&log), b"backup ok\n");
+                scene.reader.run_for(pause);
+                style.actions(&log, turn).iter().for_each(|action| scene.disk.perform(action));
+            }
+            assert_eq!(scene.finish(), (6, 0), "{compress:?}, every {pause} s");
+        }
+    }
 }
