@@ -216,7 +216,12 @@ impl Watcher {
         }
         self.open.values_mut().for_each(|follow| follow.rest(&self.job, &mut self.gather));
         // Even if the flush is abandoned, the positions cover only stored events.
-        self.keep();
+        if self.keep() {
+            // A truncation that is noticed only now has kept the last events from being recorded.
+            for follow in self.open.values().filter(|follow| follow.is_truncated() && !follow.has_rest()) {
+                follow.note_truncated(&mut self.positions);
+            }
+        }
         self.retire_open_files(|_| false);
         self.save();
         self.job.counts().set_unread_paths(None);

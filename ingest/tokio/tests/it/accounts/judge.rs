@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use super::reader::{Gap, Store};
-use super::rotate::{Compress, Method, OldDir};
+use super::rotate::{Compress, Method, Naming, OldDir};
 use super::world::{Generation, Line, World, Writer};
 
 /// A poll can end in the middle of a round, so the reader may need this many to notice a change.
@@ -224,7 +224,7 @@ impl Case<'_> {
     fn no_gap_is_false(&self) -> Result<(), String> {
         for gap in &self.gaps {
             let is_explained = (0..self.writer.generations.len()).any(|file| self.explains(file, gap));
-            if !is_explained && !self.is_of_an_unseen_successor(gap) {
+            if !is_explained && !self.is_of_an_unseen_successor(gap) && !self.is_of_a_doubtful_copy(gap) {
                 return Err(format!("nothing was lost: {gap:?}"));
             }
         }
@@ -239,6 +239,16 @@ impl Case<'_> {
         let last = self.writer.generations.last().unwrap();
         let is_unseen = |(created, deleted)| gap.reported >= deleted && self.polls(created..deleted) < POLLS_TO_SEE;
         (gap.offset, gap.bytes) == (0, 0) && last.succeeded.zip(last.deleted).is_some_and(is_unseen)
+    }
+
+    /// Whether the reader has stopped in the middle of `renamecopy`, and then found a numbered name that it cannot place.
+    fn is_of_a_doubtful_copy(&self, gap: &Gap) -> bool {
+        let style = self.writer.style;
+        let has_seen_no_lines = |down: &Range<u64>| matches!(self.sight_at(down.start), Sight::Absent | Sight::Empty);
+        let before_gap = self.world.downtimes.iter().rfind(|down| down.end <= gap.reported);
+        (gap.offset, gap.bytes) == (0, 0)
+            && matches!((style.method, style.naming), (Method::RenameCopy, Naming::NumberWithin(_)))
+            && before_gap.is_some_and(has_seen_no_lines)
     }
 
     /// Whether the reader has watched the file stay quiet for seconds, up to its truncation and a little longer.
@@ -306,7 +316,8 @@ impl Case<'_> {
             || self.is_stalled_near(departure)
             || generation.deleted.is_some_and(|deleted| self.is_down_near(deleted, 1))
             || self.polls(generation.born..departure) < POLLS_TO_SEE;
-        let is_at_an_end = gap.offset == 0 || gap.offset == generation.length;
+        let end_of_copy = lines().find(|line| line.missed_the_copy).map_or(generation.length, |line| line.bytes.start);
+        let is_at_an_end = [0, end_of_copy, generation.length].contains(&gap.offset);
         lost > 0 || is_unobserved && (is_at_an_end || self.follows_a_kill(gap))
     }
 }

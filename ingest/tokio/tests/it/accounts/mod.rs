@@ -28,7 +28,7 @@ const RARE_SEEDS: [u64; 18] = [
     33113,
 ];
 /// Likewise, with the styles and steps that the histories above are older than.
-const RARE_VARIED_SEEDS: [u64; 6] = [72282, 72595, 72691, 75255, 75267, 75466];
+const RARE_VARIED_SEEDS: [u64; 9] = [72282, 72595, 72691, 73104, 74232, 75255, 75267, 75466, 81169];
 
 /// Creates a directory, in memory if possible: there, inodes do not depend on what other programs do.
 fn directory() -> TempDir {
