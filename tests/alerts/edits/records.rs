@@ -86,20 +86,22 @@ fn a_receiver_hears_the_end_although_the_level_now_routes_elsewhere() {
 
 #[test]
 fn a_receiver_hears_the_end_although_it_has_been_removed() {
-    let pager = Receiver::start();
-    let scene = Scene::start(|_| ());
-    activate(scene.site(), "receivers/pager", &format!("webhook: {}", pager.url));
-    activate(scene.site(), "routes/errors", "{match: rule=errors, receiver: pager}");
-    scene.activate("errors", SIGMA);
-    scene.log("web-1", "error", 1, Duration::ZERO);
-    scene.site().hurry("the pager has it", |_| heard(&pager, "errors") == ["firing"]);
-    for document in ["routes/errors", "receivers/pager"] {
-        assert_eq!(scene.site().post(&format!("/v1/documents/{document}/deactivate"), "{}").0, 200);
-    }
-    scene.rest();
+    for documents in [["routes/errors", "receivers/pager"], ["receivers/pager", "routes/errors"]] {
+        let pager = Receiver::start();
+        let scene = Scene::start(|_| ());
+        activate(scene.site(), "receivers/pager", &format!("webhook: {}", pager.url));
+        activate(scene.site(), "routes/errors", "{match: rule=errors, receiver: pager}");
+        scene.activate("errors", SIGMA);
+        scene.log("web-1", "error", 1, Duration::ZERO);
+        scene.site().hurry("the pager has it", |_| heard(&pager, "errors") == ["firing"]);
+        for document in documents {
+            assert_eq!(scene.site().post(&format!("/v1/documents/{document}/deactivate"), "{}").0, 200);
+            scene.rest();
+        }
 
-    decide(scene.site(), &of_rule(scene.site(), "errors")[0], "resolve");
-    scene.site().hurry("the pager hears the end", |_| heard(&pager, "errors") == ["firing", "resolved"]);
+        decide(scene.site(), &of_rule(scene.site(), "errors")[0], "resolve");
+        scene.site().hurry("the pager hears the end", |_| heard(&pager, "errors") == ["firing", "resolved"]);
+    }
 }
 
 #[test]

@@ -166,7 +166,7 @@ impl Notifier {
         open_threads.iter().map(|(_, sent)| *sent).filter(is_lost).map(|sent| sent.via.clone()).collect()
     }
 
-    /// Returns the channels that have heard of an ongoing incident, and were removed or renamed before this node's start.
+    /// Returns the channels that have heard of an ongoing incident, were removed or renamed, and are out of this node's reach.
     pub fn lost_receivers(&self) -> &BTreeSet<String> {
         &self.lost_receivers
     }

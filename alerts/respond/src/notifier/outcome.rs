@@ -15,6 +15,7 @@ use super::pacing::RETRY_AFTER_MAX;
 use super::{Effect, Notifier, RECORDED_WITHIN, follow_up};
 use crate::action::{ActionKind, Failure, FollowUp, NoticeRecord};
 use crate::channel::RecipientKey;
+use crate::notice::Status;
 
 /// The outcome of a delivery attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -113,6 +114,9 @@ impl Notifier {
                 self.pacer.pause(&flight.notice_record.via, now, retry_after.unwrap_or(0));
                 self.attempt_failed(&mut delivery, &flight, retry_after, response, now, effects);
             }
+            Outcome::Refused(response) if self.is_end_for_former_receiver(&flight) => {
+                self.give_up_former_receiver(&mut delivery, &flight, response, now, effects);
+            }
             Outcome::Refused(response) => self.attempt_refused(&mut delivery, &flight, response, now, effects),
         }
         self.deliveries.insert(topic, delivery);
@@ -135,7 +139,7 @@ impl Notifier {
             Some(follow_up) => *follow_up = remaining,
             None => self.append(flight.success(), "", now, effects),
         }
-        if shortfall.has_refusal {
+        if shortfall.has_refusal && !self.is_end_for_former_receiver(&flight) {
             self.append(ActionKind::Failed(loss(&flight.notice_record, true)), &why, now, effects);
         }
         Flight { stage: FlightStage::Recording, since: now, ..flight }
@@ -193,6 +197,9 @@ impl Notifier {
         failure.pause_ms = requested_pause as u32;
         // What follows a notification may fail for one recipient alone.
         failure.down = flight.follow_up.is_none() && self.obstacles.shows_outage(&failure, now);
+        if failure.down && self.is_end_for_former_receiver(flight) {
+            return self.give_up_former_receiver(delivery, flight, response, now, effects);
+        }
         let goes_down = failure.down && !self.obstacles.is_down(failure.topic, via, now);
         self.obstacles.note_failure(&failure, self.me, now);
         if self.is_cut_off() {
@@ -239,6 +246,26 @@ impl Notifier {
         let via = &flight.notice_record.via;
         let tries = delivery.tries(&self.me, via).saturating_add(1);
         Failure { forfeited: delivery.forfeited(&self.me, via), ..failure(&flight.notice_record, tries) }
+    }
+
+    fn is_end_for_former_receiver(&self, flight: &Flight) -> bool {
+        let NoticeRecord { status, via, .. } = &flight.notice_record;
+        *status == Status::Resolved && self.settings.former_receivers.contains_key(via)
+    }
+
+    /// Records the failure without an incident. A receiver is often removed because it no longer works.
+    fn give_up_former_receiver(
+        &mut self,
+        delivery: &mut DeliveryState,
+        flight: &Flight,
+        response: String,
+        now: Timestamp,
+        effects: &mut Vec<Effect>,
+    ) {
+        let failure = self.next_failure(delivery, flight);
+        delivery.failed(self.me, &failure, now);
+        self.record_failure(failure, response, now, effects);
+        self.settings.former_receivers.remove(&flight.notice_record.via);
     }
 
     /// Gives up this node's claim at once, so that a fallback or another member can take over.

@@ -39,9 +39,7 @@ impl Notifier {
         }
         sentences.extend(self.past(incident));
         for name in self.lost_among(&self.incidents.open_threads(&incident.names, now)) {
-            sentences.push(format!(
-                "{name} was removed or renamed before this node started, so it cannot tell it of the end."
-            ));
+            sentences.push(format!("{name} was removed or renamed, and this node can no longer tell it of the end."));
         }
         let topics = survey.topics.values();
         let meant = topics.flat_map(|topic| topic.entries.iter().map(move |entry| (topic, entry)));

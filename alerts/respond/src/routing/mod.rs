@@ -4,6 +4,7 @@
 //! send through stays in the settings as unavailable, so that all nodes agree on what is to be sent.
 
 mod accounts;
+mod former;
 mod hosts;
 mod receiver;
 mod secrets;
@@ -19,6 +20,7 @@ use vigil_model::tree::{Content, Fault, Node, Place};
 use vigil_oncall::Schedule;
 
 pub use accounts::{Account, Group, MethodError};
+pub use former::FormerChannels;
 pub use receiver::reference as secret_reference;
 pub use secrets::{SecretError, Secrets};
 pub use stored::{BindError, Purpose, StoredSecret, StoredSecrets, Usage};

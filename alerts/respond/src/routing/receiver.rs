@@ -104,7 +104,7 @@ impl Routing {
     }
 
     /// Builds a channel with its secrets, if each may be sent to all of its destinations.
-    fn usable_channel(&self, id: &str, section: &Node) -> Result<Arc<Receiver>, Unusable> {
+    pub(super) fn usable_channel(&self, id: &str, section: &Node) -> Result<Arc<Receiver>, Unusable> {
         let built = build(id, section, &|reference| self.secret_value(reference))?;
         for Reference { name, .. } in &built.references {
             if self.secrets.is_declared(name) {

@@ -305,3 +305,19 @@ fn an_error_that_quotes_part_of_a_stored_secret_is_redacted() {
     let outcome = format!("{:?}", routing.receivers.get("x").unwrap().outcome(&answer));
     assert!(outcome.contains("bad ***") && !format!("{routing:?}").contains("tulip"), "{outcome}");
 }
+
+#[test]
+fn a_removed_receiver_sends_only_with_a_secret_that_still_exists() {
+    let secret = bind(HOOK, "tulip").expect("it is bound");
+    let earlier = with_stored(&secret, &[("x", HOOK)]);
+    let removed = with_stored(&secret, &[]);
+    let mut settings = removed.settings.clone();
+    settings.keep_receivers_of(earlier.settings.clone());
+    let mut former = FormerChannels::default();
+    former.take_over(&settings, &earlier);
+
+    let can_send = |routing: &Routing| former.receivers("x", routing).is_some_and(|it| it.get("x").is_some());
+    assert!(can_send(&removed));
+    assert!(!can_send(&Routing { uses_stored_secrets: true, ..file() }));
+    assert!(!can_send(&Routing { uses_stored_secrets: false, ..removed }));
+}

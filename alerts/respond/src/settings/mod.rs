@@ -92,6 +92,11 @@ impl Receiver {
         entries.first().map_or("", |entry| &entry.key)
     }
 
+    /// Whether it stands in for a receiver that a route names, but that does not exist.
+    fn is_placeholder(&self) -> bool {
+        self.kind().is_empty()
+    }
+
     /// Whether it is an e-mail channel.
     pub(crate) fn is_mail(&self) -> bool {
         self.is_of_kind("email")
@@ -176,16 +181,19 @@ impl Settings {
         lint::hints(self)
     }
 
-    /// Takes over the channels that the `earlier` settings had. A person who has left needs no ends.
+    /// Takes over the removed channels through which the `earlier` settings could send. A person who has left needs no
+    /// ends.
     pub(crate) fn keep_receivers_of(&mut self, earlier: Settings) {
-        let all = earlier.former_receivers.into_iter().chain(earlier.receivers);
-        let removed = all.filter(|(id, _)| !self.receivers.contains_key(id) && person_of(id).is_none());
+        let usable = earlier.receivers.into_iter().filter(|(id, _)| !earlier.unavailable.contains_key(id));
+        let is_removed = |id: &String| self.receivers.get(id).is_none_or(Receiver::is_placeholder);
+        let all = earlier.former_receivers.into_iter().chain(usable);
+        let removed = all.filter(|(id, _)| is_removed(id) && person_of(id).is_none());
         self.former_receivers = removed.map(|(id, receiver)| (id, Receiver { fallback: None, ..receiver })).collect();
     }
 
     /// Returns a channel through which this node can end a thread, even if nothing leads to it any more.
     pub(crate) fn present_or_former(&self, channel: &str) -> Option<&Receiver> {
-        self.receivers.get(channel).or_else(|| self.former_receivers.get(channel))
+        self.former_receivers.get(channel).or_else(|| self.receivers.get(channel))
     }
 
     /// Whether a channel is known, and is told when incidents end.

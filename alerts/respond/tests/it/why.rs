@@ -238,6 +238,24 @@ fn a_receiver_that_is_renamed_during_an_incident_hears_only_its_end() {
 }
 
 #[test]
+fn a_removed_receiver_that_fails_is_given_up_without_an_incident() {
+    for failure in [Outcome::Refused("404".to_owned()), Outcome::Failed(None, "503".to_owned())] {
+        let (mut world, id) = after_a_page();
+        world.plan.broken = Some(("pager", failure));
+        world.configure(0, only_receiver("oncall"));
+        world.run_to(120);
+        world.act(0, ActionKind::Incident(id, Decision::Resolve));
+        world.run_to(3_600);
+        let attempts = world.attempts;
+        world.run_to(2 * 3_600);
+
+        assert_eq!((world.attempts, world.notifier(0).incidents(world.now).len()), (attempts, 1));
+        let why = world.notifier(0).why(&id, world.now).join("\n");
+        assert!(why.contains("can no longer tell it of the end"), "{why}");
+    }
+}
+
+#[test]
 fn a_receiver_that_was_renamed_before_the_start_is_named() {
     let (mut world, id) = after_a_page();
     world.plan.settings = only_receiver("oncall");

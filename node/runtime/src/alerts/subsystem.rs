@@ -205,7 +205,7 @@ impl Subsystem for Alerts {
         status.warnings.extend(self.context.state.lost_receivers.lock().iter().map(|name| {
             format!(
                 "the receiver {name} was removed or renamed, or its list of channels changed, during an incident, and \
-                 this node has restarted since, so it cannot tell it of the end; undo that change until the incident is \
+                 this node can no longer tell it of the end; undo that change until the incident is \
                  over, or close the alert there by hand"
             )
         }));

@@ -43,9 +43,10 @@ use vigil_crdt::StoreError;
 use vigil_crdt::control::Erasures;
 use vigil_model::{Class, LogId, Timestamp};
 use vigil_respond::alerts::truncated;
-use vigil_respond::channel::{Receiver, Receivers};
+use vigil_respond::channel::Receiver;
 use vigil_respond::limits::NOTICE_LINE_BYTES_MAX;
 use vigil_respond::registrar::Proposal;
+use vigil_respond::routing::{FormerChannels, Routing};
 use vigil_respond::{Action, ActionKind, Case, Effect, Entry, Handovers, Input, Notice, Notifier, Status};
 use vigil_watch::{EventReader, KnownAbsences, Load, Outbox as _, RuleBook};
 
@@ -107,10 +108,8 @@ pub(crate) struct Responder {
     reported_clones: BTreeSet<LogId>,
     /// Version of the alert settings in effect.
     settings: u64,
-    /// The channels of those settings.
-    receivers: Arc<Receivers>,
-    /// For each removed channel that the notifier still owes an end, the last channels that it was among.
-    former_receivers: BTreeMap<String, Arc<Receivers>>,
+    routing: Arc<Routing>,
+    former_channels: FormerChannels,
     /// State last sent to subscribers, by id; `None` while there are no subscribers.
     broadcast_state: Option<BTreeMap<String, Change>>,
     broadcast_at: Timestamp,
@@ -149,8 +148,8 @@ impl Responder {
             withheld: WithheldLog::default(),
             reported_clones: BTreeSet::new(),
             settings: version,
-            receivers: routing.receivers.clone(),
-            former_receivers: BTreeMap::new(),
+            routing,
+            former_channels: FormerChannels::default(),
             broadcast_state: None,
             broadcast_at: Timestamp::MIN,
             context,
@@ -249,13 +248,12 @@ impl Responder {
         let (version, routing) = self.context.state.alerting.versioned_routing();
         self.settings = version;
         self.notifier.set_settings(routing.settings.clone(), clock::now());
-        let earlier = std::mem::replace(&mut self.receivers, routing.receivers.clone());
-        let with_channels = |id: &String| (id.clone(), self.former_receivers.get(id).unwrap_or(&earlier).clone());
-        self.former_receivers = self.notifier.settings().former_receivers.keys().map(with_channels).collect();
+        let earlier = std::mem::replace(&mut self.routing, routing);
+        self.former_channels.take_over(self.notifier.settings(), &earlier);
     }
 
     fn follow_removed_receivers(&mut self) {
-        self.former_receivers.retain(|id, _| self.notifier.settings().former_receivers.contains_key(id));
+        self.former_channels.forget_unneeded(self.notifier.settings());
         self.context.state.lost_receivers.lock().clone_from(self.notifier.lost_receivers());
     }
 
@@ -357,7 +355,9 @@ impl Responder {
                 }
                 Effect::Send { receiver, first, id, mut notice } => {
                     self.add_links(&mut notice);
-                    let receivers = self.former_receivers.get(&receiver).unwrap_or(&self.receivers).clone();
+                    let is_end = notice.status == Status::Resolved;
+                    let former = is_end.then(|| self.former_channels.receivers(&receiver, &self.routing)).flatten();
+                    let receivers = former.map_or_else(|| self.routing.receivers.clone(), Arc::new);
                     self.add_lines(&mut notice, receivers.resolve(&receiver).ok().map(|(channel, _)| channel));
                     notice.acknowledge_url = self.acknowledge_url(&notice, &receiver);
                     let courier = self.context.state.courier.clone();
