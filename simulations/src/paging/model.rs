@@ -291,9 +291,16 @@ impl Model {
         rule
     }
 
-    /// Whether a host has been silent for longer than the logs are kept, so that a new incident cannot know its name.
+    /// Whether all heartbeats of a host that the absence rule has counted have expired, so that a new incident cannot know
+    /// its name. The rule counts nothing while it is deactivated.
     pub(super) fn has_lost_name(&self, host: &str) -> bool {
-        self.logs_expired_until > 0 && !self.has_heartbeat_since(host, self.logs_expired_until)
+        let was_counted = |batch: &Batch| {
+            let choice = self.choices.iter().rfind(|(at, kind, _)| *kind == Kind::Absence && *at < batch.arrived);
+            choice.is_some_and(|(.., rule)| rule.is_some())
+        };
+        let mut unexpired = self.batches.range((self.logs_expired_until, "")..).map(|(_, batch)| batch);
+        self.logs_expired_until > 0
+            && !unexpired.any(|batch| batch.host == host && batch.has_heartbeat && was_counted(batch))
     }
 
     /// Whether a version of the absence rule has left out a host whose counted events may have expired.

@@ -6,7 +6,7 @@ use vigil_assets::Asset;
 use vigil_model::NoticeId;
 
 use crate::action::NoticeRecord;
-use crate::incidents::Incident;
+use crate::incidents::{Case, Incident};
 use crate::label_matcher::Labels;
 use crate::limits::NOTICE_ITEMS_MAX;
 use crate::notice::{Notice, Status, belated};
@@ -51,7 +51,7 @@ fn summary(notice_record: &NoticeRecord, incidents: &[&Incident], settings: &Set
         severity: first.severity,
         title: if is_belated { belated(&first.title) } else { first.title.clone() },
         rule: first.rule.clone(),
-        description: worst.case.description.clone(),
+        description: description(&worst.case),
         labels: common(labels()),
         machines: machines(incidents.iter().flat_map(|incident| incident.case.labels_by_host())),
         assets: assets(incidents.iter().flat_map(|incident| &incident.case.assets).map(|affected| &affected.asset)),
@@ -69,6 +69,14 @@ fn summary(notice_record: &NoticeRecord, incidents: &[&Incident], settings: &Set
         runbook: worst.case.alert.as_ref().and_then(|alert| alert.annotations.get("runbook_url").cloned()),
         ..Notice::default()
     }
+}
+
+fn description(case: &Case) -> String {
+    if !(case.lacks_labels && case.is_of_log_rule()) {
+        return case.description.clone();
+    }
+    let notice = "Its events have expired or cannot be read, so this notification cannot name the host or group.";
+    format!("{}\n{notice}", case.description).trim_start().to_owned()
 }
 
 /// Returns the first distinct assets.
