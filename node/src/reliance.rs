@@ -35,11 +35,6 @@ impl Node {
         }
     }
 
-    /// Returns the seq below which all of these members are known to have dropped a log's bodies of a class.
-    pub fn dropped_by_all(&self, members: &[NodeId], log: &LogId, class: Class) -> u64 {
-        members.iter().map(|member| self.gossip.dropped_below(member, log, class)).min().unwrap_or(u64::MAX)
-    }
-
     fn is_relied_on(&self, log: &LogId, class: Class) -> bool {
         let author = &log.node;
         if *author == self.log().node || ClassSet::ALWAYS.has(class) {

@@ -96,6 +96,11 @@ impl Node {
         ranges::union(&self.control.expired(log, class), unmarked)
     }
 
+    /// Whether bodies that were chosen for deletion are not gone yet.
+    pub fn is_retiring(&self) -> bool {
+        self.retiring.is_busy() || !self.retiring.wanted.is_empty()
+    }
+
     /// Returns when a mark is due: not while more is being retired, and never if this node may not write.
     pub(crate) fn mark_due_at(&self) -> Option<Elapsed> {
         let Retiring { under_way, unmarked, marked_at, .. } = &self.retiring;

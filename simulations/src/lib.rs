@@ -57,13 +57,16 @@ pub enum World {
     Placement,
     /// Such a cluster with incidents, notifications, workflows, a forwarder and stolen keys.
     Combined,
+    /// A cluster with retention, legal holds and cold storage, judged by a model of the manual.
+    Fate,
     /// Rules, incidents and notifications over weeks of edits, judged by a model of the manual.
     Paging,
 }
 
 impl World {
     /// All worlds.
-    pub const ALL: [World; 5] = [World::Alone, World::Cluster, World::Placement, World::Combined, World::Paging];
+    pub const ALL: [World; 6] =
+        [World::Alone, World::Cluster, World::Placement, World::Combined, World::Fate, World::Paging];
 
     /// Returns the name used on the command line.
     pub fn name(self) -> &'static str {
@@ -72,6 +75,7 @@ impl World {
             World::Cluster => "cluster",
             World::Placement => "placement",
             World::Combined => "combined",
+            World::Fate => "fate",
             World::Paging => "paging",
         }
     }
@@ -154,7 +158,7 @@ pub struct Outcome {
 pub fn run(world: World, seed: u64, tracing: Tracing) -> Outcome {
     let play = |trace: &mut Trace| match world {
         World::Alone => world::World::new(seed, trace).run().map(WorldStats::Alone),
-        World::Cluster | World::Placement | World::Combined => {
+        World::Cluster | World::Placement | World::Combined | World::Fate => {
             Cluster::new(world, seed, trace).run().map(|stats| WorldStats::Cluster(Box::new(stats)))
         }
         World::Paging => paging::run(seed, None, trace).map(WorldStats::Paging),

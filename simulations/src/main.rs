@@ -9,8 +9,8 @@ use vigil_simulations::{SimError, mutants, number, print_line, scale, seeds, sto
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 const USAGE: &str = "\
-vigil-simulations [seeds] [--seeds N] [--from S] [--world alone|cluster|placement|combined|paging] [--jobs N] [--keep-going]
-vigil-simulations replay SEED [--world alone|cluster|placement|combined|paging] [--verbose]
+vigil-simulations [seeds] [--seeds N] [--from S] [--world alone|cluster|placement|combined|fate|paging] [--jobs N] [--keep-going]
+vigil-simulations replay SEED [--world alone|cluster|placement|combined|fate|paging] [--verbose]
 vigil-simulations stories [--bless] [NAME…]
 vigil-simulations mutants [--seeds N] [NAME…]
 vigil-simulations scale [--bless] [NAME…]";

@@ -87,11 +87,23 @@ pub enum Mutant {
     ForgottenIncidents,
     /// A start does not read who has been notified.
     ForgottenRecipients,
+    /// Retention is not told of the legal holds.
+    IgnoredHolds,
+    /// Retention is not told of the keep rules.
+    IgnoredKeepRules,
+    /// A member without rules of its own ignores the authors' marks.
+    IgnoredMarks,
+    /// One body more than cold storage has leaves the disk.
+    HastyColdDrop,
+    /// A member does not note what it had deleted before it learned of a hold or a keep rule.
+    ForgottenDeletions,
+    /// A member never asks the others about the bodies that it lacks.
+    UnaskedMembers,
 }
 
 impl Mutant {
     /// All mutants.
-    pub const ALL: [Mutant; 40] = [
+    pub const ALL: [Mutant; 46] = [
         Mutant::ReportBeforeSync,
         Mutant::NoSync,
         Mutant::AnyBody,
@@ -132,6 +144,12 @@ impl Mutant {
         Mutant::UnrecordedLabels,
         Mutant::ForgottenIncidents,
         Mutant::ForgottenRecipients,
+        Mutant::IgnoredHolds,
+        Mutant::IgnoredKeepRules,
+        Mutant::IgnoredMarks,
+        Mutant::HastyColdDrop,
+        Mutant::ForgottenDeletions,
+        Mutant::UnaskedMembers,
     ];
 
     /// Returns the world in which the bug matters.
@@ -155,6 +173,12 @@ impl Mutant {
             | Mutant::UnrecordedLabels
             | Mutant::ForgottenIncidents
             | Mutant::ForgottenRecipients => World::Paging,
+            Mutant::IgnoredHolds
+            | Mutant::IgnoredKeepRules
+            | Mutant::IgnoredMarks
+            | Mutant::HastyColdDrop
+            | Mutant::ForgottenDeletions
+            | Mutant::UnaskedMembers => World::Fate,
             _ => World::Cluster,
         }
     }
@@ -203,9 +227,15 @@ mod tests {
 
     #[test]
     fn bugs_that_break_often_are_caught_soon() {
-        for mutant in
-            [Mutant::ReportBeforeSync, Mutant::OldEpoch, Mutant::OneCall, Mutant::UnaskedHolders, Mutant::NeverReopened]
-        {
+        for mutant in [
+            Mutant::ReportBeforeSync,
+            Mutant::OldEpoch,
+            Mutant::OneCall,
+            Mutant::UnaskedHolders,
+            Mutant::NeverReopened,
+            Mutant::IgnoredHolds,
+            Mutant::ForgottenDeletions,
+        ] {
             assert!((0..60).any(|seed| broken(mutant, seed).is_some()), "{mutant:?} survives");
         }
     }

@@ -11,7 +11,7 @@ use crate::{Outcome, Sums, Tracing, Violation, World, print_line, run};
 const REGRESSIONS: &str = include_str!("../regressions.txt");
 /// Upper bound of a random first seed, so that seeds are quick to type.
 const START_MAX: u64 = 1_000_000_000;
-/// Unless it is asked for, the worlds `combined` and `paging` run only one in this many seeds, which keeps the suite short.
+/// Unless it is asked for, the worlds `combined`, `fate` and `paging` run only one in this many seeds, which keeps the suite short.
 const SLOW_WORLDS_ONE_IN: u64 = 5;
 /// Interval between progress reports.
 const PROGRESS: Duration = Duration::from_secs(10);
@@ -39,7 +39,8 @@ pub fn run_all(request: &Request) -> Result<bool, SimError> {
     let count = request.count;
     let kept = jobs.len();
     let new = (from..from.saturating_add(count)).flat_map(|seed| worlds.iter().map(move |world| (*world, seed)));
-    let is_thinned = |world: World| matches!(world, World::Combined | World::Paging) && request.world.is_none();
+    let is_thinned =
+        |world: World| matches!(world, World::Combined | World::Fate | World::Paging) && request.world.is_none();
     jobs.extend(new.filter(|(world, seed)| !is_thinned(*world) || seed.is_multiple_of(SLOW_WORLDS_ONE_IN)));
     print_line(&format!(
         "{kept} kept seeds, and {count} new ones from {from} on (again: --from {from} --seeds {count})"

@@ -61,6 +61,33 @@ fn an_answer_is_incomplete_where_a_peer_keeps_longer() {
 }
 
 #[test]
+fn events_that_a_hold_has_saved_on_a_peer_are_not_taken_for_expired() {
+    let mut cluster = Cluster::asking_members(&[("author", ""), ("court", "")]);
+    cluster.sites[0].client().ingest(&dated_events(0..100, "anna", -20 * DAY));
+    cluster.wait_in_step();
+
+    // Each side acts while the other is away.
+    cluster.sites[0].stop();
+    assert_eq!(cluster.sites[1].post("/v1/privacy/holds", r#"{"name":"case-7","filter":"case:anna"}"#).0, 200);
+    cluster.sites[1].stop();
+    cluster.sites[0].start();
+    set_retention(&cluster.sites[0], "logs: {age: 7d}");
+    cluster.sites[0].wait("the old events go", |site| site.records_here("logs") == 0);
+    cluster.sites[1].start();
+    cluster.wait_same_headers();
+
+    let query = [("q", "case:anna | stats count() as n")];
+    let counted = |site: &Site| site.whole_answer("/v1/query", &query)["rows"][0]["n"].clone();
+    assert_eq!(counted(&cluster.sites[0]), 100);
+    cluster.sites[0].stop();
+    cluster.sites[0].start();
+    assert_eq!(counted(&cluster.sites[0]), 100, "after a restart");
+
+    assert_eq!(cluster.sites[1].delete("/v1/privacy/holds/case-7").0, 200);
+    cluster.running().for_each(|site| site.wait("the release frees them", |site| counted(site) == 0));
+}
+
+#[test]
 fn the_volume_of_another_site_deletes_only_copies() {
     let cluster = Cluster::with_settings(&[("big", ""), ("small", "")]);
     let [big, small] = &cluster.sites[..] else { panic!("two sites") };

@@ -66,7 +66,7 @@ pub use read::{ReadControl, inspect, read};
 pub use remains::{ErasureRemains, RemainsReport};
 pub use retention::{ExpiredRange, Mark};
 pub use roles::{Demotion, FLEET_REPORT_KIND, Grants, MemberRole};
-pub use storage_policy::{DeletedBodies, StoragePolicy};
+pub use storage_policy::StoragePolicy;
 pub use tables::{Table, TableProgress, TableStep};
 pub use types::{
     Adopted, CLUSTER_DOMAIN, ControlError, ControlRecord, Entry, Member, MemberState, Op, Profile, RecordPosition,

@@ -5,15 +5,13 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::ranges;
-use vigil_model::{Class, ClassSet, LogId, NodeId, Reader, RecordBuilder, Timestamp, Value, put_varint};
+use vigil_model::{Class, ClassSet, NodeId, Reader, RecordBuilder, Timestamp, Value, put_varint};
 
 use super::fold::{Control, Key, StoredRecord};
 use super::read::{Fields, ReadError, unpack};
 use super::validate::check_name;
 use super::write::{kind, push_classes};
 use super::{ControlError, Op};
-use crate::Dropped;
 use crate::shared_map::SharedMap;
 
 /// A member's settings, as far as they decide which bodies it keeps. The default keeps everything.
@@ -60,14 +58,8 @@ impl StoragePolicy {
     }
 
     /// Whether it may keep expired events that a member with the `other` policy deletes.
-    fn keeps_more_than(&self, other: &StoragePolicy) -> bool {
+    pub fn keeps_more_than(&self, other: &StoragePolicy) -> bool {
         self.keep_rules != 0 && self.keep_rules != other.keep_rules
-    }
-
-    /// Whether it may delete events of a class sooner than the age rule of the `other` policy.
-    fn deletes_before(&self, other: &StoragePolicy, class: Class) -> bool {
-        let age = |policy: &StoragePolicy| policy.max_age_ms.get(&class).copied().unwrap_or(u64::MAX);
-        !self.has_room_for(class) || age(self) < age(other)
     }
 
     /// Whether bodies of this class stay until they expire, however many there are.
@@ -189,80 +181,6 @@ impl Control {
     fn is_any_member_size_limited(&self) -> bool {
         let mut policies = self.active_members().filter_map(|member| self.storage_policy(member));
         policies.any(|policy| !policy.size_limited.union(policy.frees_disk).is_empty())
-    }
-
-    fn is_under_hold(&self, deleted: &DeletedBodies<'_>) -> bool {
-        self.holds().active().any(|hold| {
-            let overlaps =
-                |(first, last)| hold.from.is_none_or(|from| from <= last) && hold.to.is_none_or(|to| first < to);
-            hold.classes.has(deleted.class) && deleted.dropped.time_spans().any(overlaps)
-        })
-    }
-
-    /// Returns the other members that may hold unexpired events among those that a node has deleted.
-    ///
-    /// An event has expired on a member once its author's rule or the member's own rule says so, even if the next
-    /// retention pass there is yet to come.
-    pub fn possible_holders(&self, deleted: &DeletedBodies<'_>, now: Timestamp) -> Vec<NodeId> {
-        let DeletedBodies { by, policy, log, class, dropped, seqs } = *deleted;
-        let policy_of = |node: &NodeId| if *node == by { Some(policy) } else { self.storage_policy(node) };
-        let is_under_hold = self.is_under_hold(deleted);
-        let is_expired_by = |rules: &StoragePolicy| {
-            // A hold that came after the deletion here may have saved the events there.
-            let is_held_there = is_under_hold && policy.deletes_before(rules, class);
-            // No hold or keep rule was asked about the bodies that went early, whereas their holders do ask.
-            let is_guarded_there = deleted.has_early() && (is_under_hold || rules.keep_rules != 0);
-            let may_be_saved = rules.keeps_more_than(policy) || is_held_there || is_guarded_there;
-            !may_be_saved && rules.has_expired(class, dropped.last, now)
-        };
-        let is_marked = ranges::subtract(seqs, &self.expired(&log, class)).is_empty();
-        // A removed or restricted author writes no marks, so its rule has no effect on others.
-        let is_expired_by_author = self.is_full(&log.node) && policy_of(&log.node).is_some_and(is_expired_by);
-        let is_expired_everywhere = is_marked || is_expired_by_author;
-        let may_hold = |member: &NodeId| match policy_of(member) {
-            _ if self.is_restricted(member) && *member != log.node => false,
-            // The author marks only what it has deleted itself.
-            _ if is_marked && *member == log.node => false,
-            Some(theirs) if theirs.keeps_more_than(policy) => true,
-            Some(theirs) if is_expired_by(theirs) => false,
-            _ => !is_expired_everywhere,
-        };
-        self.active_members().copied().filter(|member| *member != by && may_hold(member)).collect()
-    }
-
-    /// Returns whether answers that need the deleted bodies are incomplete, and if so, the members that may hold them.
-    /// Those members have reported dropping all bodies below `dropped_by_all`.
-    pub fn lacking(&self, deleted: &DeletedBodies<'_>, dropped_by_all: u64, now: Timestamp) -> Option<Vec<NodeId>> {
-        let DeletedBodies { policy, log, class, dropped, seqs, .. } = *deleted;
-        let end = seqs.last()?.end;
-        let holders = if dropped_by_all >= end { Vec::new() } else { self.possible_holders(deleted, now) };
-        // Events that went before their time are a loss even if no member has them. No guard was asked about them.
-        let may_be_guarded = policy.keep_rules != 0 || self.is_under_hold(deleted);
-        let went_early = deleted.has_early() && (may_be_guarded || !policy.has_expired(class, dropped.last, now));
-        // Their author asked the holds and its own keep rules before it marked them.
-        let has_own_rules = policy.keeps_more_than(self.storage_policy(&log.node).unwrap_or(&StoragePolicy::default()));
-        let has_expired_since = !has_own_rules && ranges::subtract(seqs, &self.expired(&log, class)).is_empty();
-        ((went_early && !has_expired_since) || !holders.is_empty()).then_some(holders)
-    }
-}
-
-/// What a node has deleted of one class of a log.
-#[derive(Clone, Copy)]
-pub struct DeletedBodies<'a> {
-    pub by: NodeId,
-    /// That node's current policy.
-    pub policy: &'a StoragePolicy,
-    pub log: LogId,
-    pub class: Class,
-    pub dropped: &'a Dropped,
-    /// Those of the dropped seqs that are not in cold storage.
-    pub seqs: &'a [std::ops::Range<u64>],
-}
-
-impl DeletedBodies<'_> {
-    /// Whether some of them went for lack of space or by a handover, and not by a retention rule.
-    fn has_early(&self) -> bool {
-        self.dropped.is_early_above || !ranges::clip(self.seqs, self.dropped.retired..self.dropped.floor).is_empty()
     }
 }
 

@@ -5,43 +5,19 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use vigil_fate::rules::AmbiguousAge;
+
 use crate::{Loaded, Problem, Severity, Value, Values};
 
 /// Stands in where an age cannot be left out. No event is this old.
 pub(crate) const NEVER: Duration = Duration::from_secs(100 * 365 * 86_400);
-
-const ADVICE: &str = "write months as days, such as 180d, and minutes with a small `m`";
-
-/// A setting that deletes data at an age with the unit `M`.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct AmbiguousAge {
-    /// Names the setting in messages.
-    pub(crate) setting: String,
-    pub(crate) text: String,
-}
-
-impl AmbiguousAge {
-    pub(crate) fn new(path: &str, text: &str) -> AmbiguousAge {
-        AmbiguousAge { setting: format!("`{path}`"), text: text.to_owned() }
-    }
-
-    /// The message for settings that are in force.
-    pub fn warning(&self) -> String {
-        format!("{}: `{}` could mean months or minutes, so it deletes nothing; {ADVICE}", self.setting, self.text)
-    }
-
-    /// The message for new settings.
-    pub(crate) fn refusal(&self) -> String {
-        format!("{}: `{}` could mean months or minutes; {ADVICE}", self.setting, self.text)
-    }
-}
 
 /// Warns of the ambiguous ages and other durations outside the section `retention`.
 pub(crate) fn check(values: &Values) -> impl Iterator<Item = Problem> {
     values.iter().filter_map(|(path, found)| match &found.value {
         Value::AmbiguousAge(text) => Some(Problem::ambiguous(found.origin.clone(), AmbiguousAge::new(path, text))),
         Value::AmbiguousDuration(text, _) => {
-            let message = format!("`{path}`: `{text}` counts as minutes, not months; {ADVICE}");
+            let message = format!("`{path}`: `{text}` counts as minutes, not months; {}", AmbiguousAge::ADVICE);
             Some(Problem::warning(found.origin.clone(), message))
         }
         _ => None,
@@ -72,8 +48,8 @@ mod tests {
     use vigil_model::Class;
 
     use super::*;
-    use crate::retention_rules::ClassRule;
     use crate::{Layers, load};
+    use vigil_fate::rules::ClassRule;
 
     fn loaded(text: &str) -> Loaded {
         let file = tempfile::NamedTempFile::new().unwrap();

@@ -22,7 +22,6 @@ mod profile;
 #[cfg(test)]
 mod reference;
 mod retention;
-pub mod retention_rules;
 mod scrape;
 mod sections;
 mod status_page;
@@ -40,10 +39,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use vigil_crdt_object_store::BUCKET_SCHEMES;
+use vigil_fate::rules::Rules;
 use vigil_model::{Class, ClassSet};
 
-use crate::retention_rules::Rules;
-pub use ambiguous_age::AmbiguousAge;
 use check::Checked;
 pub use check::{Found, Values};
 pub use checks::CheckSettings;
@@ -63,6 +61,7 @@ pub use typed::{
     JoinSettings, KeyFiles, LakeSettings, Peers, PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls,
     WhenFull,
 };
+pub use vigil_fate::rules::AmbiguousAge;
 pub use write::{commented_file, origin_rows};
 
 /// Maximum size of a configuration file.

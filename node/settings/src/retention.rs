@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use vigil_fate::rules::{ClassRule, DownsampleRule, FreeDisk, KeepRule, Rules};
 use vigil_model::tree::{Content, Entry, Node, parse_flag};
 use vigil_model::units::{is_ambiguous_duration, parse_duration, parse_size};
 use vigil_model::{Class, ClassSet, Timestamp};
@@ -9,8 +10,8 @@ use vigil_query::Permission;
 use vigil_query::common::SITE_WARNING;
 
 use super::problem::{Place, with_hint};
-use crate::ambiguous_age::{AmbiguousAge, NEVER};
-use crate::retention_rules::{ClassRule, DownsampleRule, FreeDisk, KeepRule, Rules};
+use crate::AmbiguousAge;
+use crate::ambiguous_age::NEVER;
 use crate::value_error::ValueError;
 
 /// Maximum number of `keep` rules.

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use vigil_client::{Outbound, SsoContext};
+use vigil_fate::rules::Rules;
 use vigil_ingest::{Files, Resolver, Sources, StageContext};
 use vigil_model::Cause;
 use vigil_model::tree::{Content, Node};
@@ -17,7 +18,6 @@ use vigil_signin::sso::Sso;
 use super::check::Variables;
 use super::problem::{Origin, Place, Problem};
 use super::substitute::{SubstitutionError, substitute};
-use crate::retention_rules::Rules;
 
 /// Names of all such sections.
 pub(super) const NAMES: [&str; 11] =

@@ -6,11 +6,10 @@ use std::time::Duration;
 
 use vigil_backend::PublicUrl;
 use vigil_crdt_object_store::{S3, StoreLocation};
+use vigil_fate::rules::Rules;
 use vigil_gossip_libp2p::{Discovery, LaneChoice};
 use vigil_model::ClassSet;
 use vigil_net::Network;
-
-use crate::retention_rules::Rules;
 
 /// When events are acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, serde::Serialize, serde::Deserialize)]

@@ -23,8 +23,9 @@ Usage: cargo xtask sim [--seeds N] [--from S] [--world W] [--jobs N] [--keep-goi
   --seeds N      number of seeds (300); for mutants, the most seeds that each may survive
   --from S       the first seed (a random one, which is printed)
   --world W      `alone`: one node; `cluster`: several; `placement`: several with changing placement;
-                 `combined`: also alerts, workflows and forwarding; `paging`: incidents through weeks of edits.
-                 By default all, and every fifth seed of the last two
+                 `combined`: also alerts, workflows and forwarding; `fate`: retention, holds and cold storage;
+                 `paging`: incidents through weeks of edits.
+                 By default all, and every fifth seed of the last three
   --jobs N       number of parallel runs (one per processor)
   --keep-going   continues after a failure, and lists all failures at the end
   --replay SEED  runs only this seed

@@ -11,6 +11,8 @@ use crate::world::MS;
 
 /// Milliseconds of calm within which everything must settle.
 const CALM_MS: u64 = 240_000;
+/// Milliseconds of calm within which all members must know what has become of each body.
+const FATE_MS: u64 = 60_000;
 /// Milliseconds of calm after which an admission unknown to the founder counts as lost.
 const FALLEN_MS: u64 = 30_000;
 /// Milliseconds between checks of whether all nodes are in sync.
@@ -77,6 +79,11 @@ impl Cluster<'_> {
             && let Some(unfinished) = self.settle_workers()?
         {
             return if since_ms < CALM_MS { Ok(()) } else { Err(unfinished) };
+        }
+        if self.plan.has_fate()
+            && let Some(unsettled) = self.unsettled_fate()
+        {
+            return if since_ms < FATE_MS { Ok(()) } else { Err(unsettled) };
         }
         if self.rest.is_some() {
             // The backoff between retries grows, so being idle does not prove that a node has nothing left to write.

@@ -3,13 +3,14 @@
 use vigil_crdt::control::{Control, Op, Receipt, Request, Target};
 use vigil_crdt::memory::MemoryStore;
 use vigil_crdt::{CommitError, LogStore};
-use vigil_model::{BlockRef, Class, ClassSet, EventId, HoldId, LogId, Records, RequestId, Timestamp};
+use vigil_model::{BlockRef, Class, ClassSet, EventId, HoldId, LogId, Record, Records, RequestId, Timestamp};
 use vigil_node::{Destroyed, Input, WriteFailure};
 
 use crate::checkers::{CheckResult, ensure};
 use crate::cluster::Cluster;
 use crate::cluster::checks::{live, targets};
 use crate::cluster::event::{Fault, ProcessId};
+use crate::cluster::fate::covers;
 use crate::cluster::process::Process;
 use crate::mutants::Mutant;
 
@@ -20,19 +21,16 @@ const REQUESTS_MAX: u64 = 4;
 /// Length of the time range that a hold covers. Records are one millisecond apart.
 const HOLD_MS: std::ops::Range<u64> = 5..300;
 
-/// Whether an active hold protects a record. All simulated holds have an empty filter.
-pub(crate) fn is_kept(control: &Control, class: Class, time: Timestamp) -> bool {
-    control.holds().active().any(|hold| {
-        let begun = hold.from.is_none_or(|from| from <= time);
-        hold.classes.has(class) && begun && hold.to.is_none_or(|to| time < to)
-    })
+/// Whether an active hold protects a record.
+pub(crate) fn is_kept(control: &Control, class: Class, record: &Record<'_>) -> bool {
+    control.holds().active().any(|hold| covers(hold, class, record))
 }
 
 /// Returns the offsets that no hold protects, including those with no record left.
 pub(crate) fn free(control: &Control, class: Class, records: &Records, offsets: &[u32]) -> Vec<u32> {
     let kept = |offset: &u32| {
         let record = records.get(*offset as usize);
-        record.is_some_and(|record| is_kept(control, class, record.time()))
+        record.is_some_and(|record| is_kept(control, class, &record))
     };
     offsets.iter().copied().filter(|offset| !kept(offset)).collect()
 }
@@ -171,6 +169,8 @@ impl Cluster<'_> {
         let active: Vec<HoldId> = self.alive(who).node.control().holds().active().map(|hold| hold.id).collect();
         let op = if !active.is_empty() && self.random.chance(60) {
             Op::Release { id: self.random.pick(&active) }
+        } else if self.plan.has_fate() {
+            self.draw_case_hold(self.wall(who.site))
         } else {
             let from = self.random.below(self.numbers + 1);
             let to = from + self.random.within(HOLD_MS);

@@ -129,6 +129,8 @@ pub(crate) enum Fault {
     Silence,
     /// The systems outside the cluster fail.
     Outage,
+    /// Retention rules are edited.
+    Retain,
 }
 
 impl Fault {

@@ -59,6 +59,9 @@ impl Cluster<'_> {
         if self.plan.has_placement() {
             self.prepare_for_placement(n, &mut site);
         }
+        if self.plan.has_fate() {
+            self.prepare_for_fate(&mut site);
+        }
         if self.plan.has_workers() {
             // Simulated retention would also delete the records of incidents and runs within seconds.
             site.retention = None;
@@ -110,6 +113,7 @@ impl Cluster<'_> {
             Fault::Theft => return self.strike_theft(),
             Fault::Alarm => return self.strike_alarm(),
             Fault::Silence => self.strike_silence(),
+            Fault::Retain => self.strike_retain(),
             Fault::Outage => self.strike_outage(),
         }
         Ok(())
@@ -255,7 +259,9 @@ impl Cluster<'_> {
 
     fn strike_clock(&mut self) {
         let Some(site) = self.some_member() else { return };
-        let reach = self.random.pick(&[500, 60_000, 1_500_000]);
+        // A clock that is minutes ahead would expire all events of the world `fate` at once.
+        let reach =
+            self.random.pick(if self.plan.has_fate() { &[500, 2_000, 6_000] } else { &[500, 60_000, 1_500_000] });
         let jump = self.random.within(0..2 * reach) as i64 - reach as i64;
         self.sites[site].clock_set_ns = Some(self.now_ns);
         self.stats.clock_jumps += 1;

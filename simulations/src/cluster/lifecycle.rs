@@ -3,6 +3,7 @@
 use vigil_crdt::control::{Entry, LoadedBlock, Op};
 use vigil_crdt::memory::{Crash, MemoryDisk, MemoryStore};
 use vigil_crdt::{LogStore, StoreError};
+use vigil_fate::{Memory, Unchecked};
 use vigil_model::{Epoch, LogId};
 use vigil_node::{Identity, Input, Node};
 
@@ -69,6 +70,10 @@ impl Cluster<'_> {
         let mut process = Process::new(who, node, store, log, it.key.clone());
         process.followed = recovered.local_seq;
         process.removed.clone_from(&it.removed);
+        if let Some(upkeep) = &it.upkeep {
+            process.memory = Memory::new(upkeep.saved.clone());
+            process.memory.policy = upkeep.policy.clone();
+        }
         it.process = Some(process);
         trace_line!(self, "{} starts at local seq {}", self.sites[who.site].name, recovered.local_seq);
         self.after_ms(10, Event::Index(who));
@@ -154,6 +159,7 @@ impl Cluster<'_> {
         self.sites[site].apply_conditions();
         self.sites[site].synced.clear();
         self.sites[site].restored = true;
+        self.sites[site].upkeep.iter_mut().for_each(|upkeep| upkeep.saved = Unchecked::default());
         self.sites[site].removed.clear();
         self.forgive_lost();
     }

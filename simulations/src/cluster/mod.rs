@@ -20,7 +20,8 @@
 //! - Removed members stay removed, only clones and removed members stop writing, and every buffer stays within its
 //!   limit.
 //!
-//! The world `combined` adds [`workers`] for alerts, workflows and forwarding, with invariants of their own.
+//! The world `combined` adds [`workers`] for alerts, workflows and forwarding, with invariants of their own. The world
+//! [`fate`] has the real retention and cold storage, where the others delete bodies by simpler rules.
 
 /// Writes a line to the trace.
 macro_rules! trace_line {
@@ -32,6 +33,7 @@ pub(crate) mod checks;
 pub(crate) mod edge;
 pub(crate) mod erasing;
 pub(crate) mod event;
+pub(crate) mod fate;
 pub(crate) mod faults;
 pub(crate) mod hiding;
 pub(crate) mod lifecycle;
@@ -121,6 +123,9 @@ impl<'a> Cluster<'a> {
         if world == World::Combined {
             plan.add_workers(&mut random);
         }
+        if world == World::Fate {
+            plan.add_fate(&mut random);
+        }
         let weather = Weather::draw(&mut random);
         Cluster::with(plan, rates, weather, random, trace)
     }
@@ -194,6 +199,7 @@ impl<'a> Cluster<'a> {
             Event::Place(site) => self.placement_pass(site),
             Event::Workers(site) => self.workers_round(site),
             Event::Reopen(who) => self.reopen_now(who),
+            Event::Rules(site) if self.plan.has_fate() => self.upkeep_round(site),
             Event::Rules(site) => self.rules(site),
             Event::Erase(who) => self.erase_now(who),
             Event::Purge(who) => self.purge_now(who),

@@ -91,7 +91,11 @@ impl Cluster<'_> {
         self.after_ms(wait, Event::Place(site));
         let Some(process) = &self.sites[site].process else { return Ok(()) };
         let who = process.who;
-        let mut inputs = vec![Input::HandOver(process.handovers(self.sites[site].peer_bodies_max.unwrap_or(0)))];
+        let handovers = match self.plan.has_fate() {
+            true => self.chosen_handovers(who),
+            false => process.handovers(self.sites[site].peer_bodies_max.unwrap_or(0)),
+        };
+        let mut inputs = vec![Input::HandOver(handovers)];
         if !self.has(Mutant::NeverReopened) {
             inputs.push(Input::Reopen(process.dropped_early()));
         }

@@ -93,6 +93,26 @@ impl Plan {
         self.faults.values_mut().for_each(|every| *every *= WORKERS_STRETCH);
     }
 
+    /// Makes this a plan of the world `fate`. The storm lasts for several of the ages in its rules.
+    pub(crate) fn add_fate(&mut self, random: &mut Random) {
+        self.storm_ms.end += 7_000;
+        self.client_ms = 100..self.client_ms.end.max(600);
+        self.faults.retain(|fault, _| !matches!(fault, Fault::Clone | Fault::Equivocate | Fault::Noise));
+        if random.chance(30) {
+            self.faults.remove(&Fault::Restore);
+            self.faults.insert(Fault::Place, random.within(likelihood(Fault::Place).1));
+        }
+        if random.chance(50) {
+            self.faults.insert(Fault::Hold, random.within(1_000..5_000));
+        }
+        self.faults.entry(Fault::Erase).and_modify(|every| *every *= 4);
+        self.faults.insert(Fault::Retain, random.within(likelihood(Fault::Retain).1));
+    }
+
+    pub(crate) fn has_fate(&self) -> bool {
+        self.faults.contains_key(&Fault::Retain)
+    }
+
     pub(crate) fn has_workers(&self) -> bool {
         self.faults.contains_key(&Fault::Alarm)
     }
@@ -127,6 +147,7 @@ fn likelihood(fault: Fault) -> (u64, Range<u64>) {
         Fault::Erase => (60, 200..1_500),
         Fault::Hold => (40, 300..2_000),
         Fault::Place => (100, 800..3_000),
+        Fault::Retain => (100, 2_000..15_000),
         Fault::Theft => (50, 1_500..4_000),
         Fault::Alarm => (100, 300..700),
         Fault::Silence => (70, 1_000..4_000),

@@ -10,6 +10,7 @@ use vigil_crdt::memory::MemoryStore;
 use vigil_crdt::{
     Commit, CommitBackfill, CommitBlock, CommitError, EncodedBody, IdempotencyKey, IdempotencyRow, LogStore,
 };
+use vigil_fate::{Memory, Survey};
 use vigil_gossip::{Fault, Link, PullId, ServeId};
 use vigil_model::{BodyDigest, Class, Header, LogId, NodeId, Records, RequestId, SaltSeed, SignedHeader};
 use vigil_node::{Checked, Effect, Node, OfferId, SubmissionId, Ticket};
@@ -99,6 +100,8 @@ pub(crate) struct Process {
     pub(crate) unscoured: BTreeSet<(LogId, u64, Class, u32)>,
     pub(crate) purged: BTreeSet<(LogId, u64, Class, u32)>,
     pub(crate) hiding: Hiding,
+    pub(crate) survey: Survey,
+    pub(crate) memory: Memory,
     ready: BTreeMap<Ticket, Ready>,
     key: SigningKey,
 }
@@ -137,6 +140,8 @@ impl Process {
             unscoured: BTreeSet::new(),
             purged: BTreeSet::new(),
             hiding: Hiding::default(),
+            survey: Survey::default(),
+            memory: Memory::default(),
             ready: BTreeMap::new(),
             key,
         }

@@ -1,4 +1,4 @@
-//! Simulates retention. Sites differ: some delete bodies by age, some keep only a few bodies of each peer, and all follow
+//! Deletes bodies by simpler rules than those of the world `fate`, to try the state machine. Sites differ: some delete bodies by age, some keep only a few bodies of each peer, and all follow
 //! the authors' marks.
 
 use vigil_crdt::control::StoragePolicy;
@@ -26,6 +26,11 @@ pub(super) const DATA: ClassSet = ClassSet::ALL.without(ClassSet::ALWAYS);
 
 impl Site {
     pub(crate) fn storage_policy(&self) -> StoragePolicy {
+        self.upkeep.as_ref().map_or_else(|| self.policy_of_settings(), |upkeep| upkeep.policy.clone())
+    }
+
+    /// Returns the policy without the rules of the world `fate`.
+    pub(crate) fn policy_of_settings(&self) -> StoragePolicy {
         StoragePolicy {
             max_age_ms: AGING.iter().filter_map(|class| Some((class, self.retention?))).collect(),
             size_limited: if self.bodies_max.is_some() { DATA } else { ClassSet::NONE },
@@ -58,6 +63,11 @@ impl Cluster<'_> {
         for input in self.retirements(who) {
             self.feed(who, input)?;
         }
+        self.declare_and_search(who)
+    }
+
+    pub(crate) fn declare_and_search(&mut self, who: ProcessId) -> CheckResult {
+        let site = who.site;
         let Some(process) = self.sites[site].process.as_ref() else { return Ok(()) };
         if !self.administers(site) {
             return Ok(());
@@ -110,16 +120,44 @@ impl Cluster<'_> {
         inputs
     }
 
+    /// Repeats the deletions that seemed to fail, as the runtime does.
+    pub(crate) fn repeat_unreported(&mut self, who: ProcessId) -> CheckResult {
+        for head in self.alive(who).store.log_heads() {
+            for (&class, dropped) in &head.dropped {
+                if is_unreported(self.alive(who), &head, class) {
+                    let why = if dropped.is_retired() { RetireWhy::Size } else { RetireWhy::FreeDisk };
+                    self.feed(who, Input::Retire { why, log: head.log, class, seqs: dropped.ranges() })?;
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Retires the bodies that the state machine selected, and reports the outcome.
     pub(crate) fn retire_now(&mut self, who: ProcessId) -> CheckResult {
         let Some(process) = self.process(who) else { return Ok(()) };
         let Retirement { why, log, class, seqs } = process.retiring.take().expect("a retirement was asked for");
         let dropped = |process: &Process| process.store.log_head(&log).map(|head| head.dropped_seqs(class));
         let before = dropped(process).unwrap_or_default();
-        let deletion = if why == RetireWhy::HandedOver { Deletion::Early } else { Deletion::Planned };
+        let deletion = if matches!(why, RetireWhy::HandedOver | RetireWhy::FreeDisk) {
+            Deletion::Early
+        } else {
+            Deletion::Planned
+        };
         let retired = process.store.retire(&log, class, &seqs, deletion).ok();
         let after = dropped(process).unwrap_or_default();
         match why {
+            // They were judged when they were chosen.
+            _ if self.plan.has_fate() && why != RetireWhy::HandedOver => {
+                let deleted = ranges::subtract(&after, &before);
+                let is_of_other_edge =
+                    |site: &Site| site.node == log.node && site.edge.is_some() && site.who() != Some(who);
+                if matches!(why, RetireWhy::Size | RetireWhy::FreeDisk) && self.sites.iter().any(is_of_other_edge) {
+                    deleted.iter().try_for_each(|seqs| self.check_dropped(who, &log, class, seqs.clone()))?;
+                }
+                self.stats.retired += 1;
+                self.promises.note_expired(&log, class, &deleted);
+            }
             RetireWhy::Age => self.check_expired(who, &log, class, &seqs, &after)?,
             RetireWhy::HandedOver => self.check_handed_over(who, &log, class, &ranges::subtract(&after, &before))?,
             _ => self.check_evicted(who, &log, class, &ranges::subtract(&after, &before))?,

@@ -246,6 +246,9 @@ impl Cluster<'_> {
     }
 
     fn committed(&mut self, who: ProcessId, synced: bool) -> CheckResult {
+        if let Some(process) = self.sites[who.site].process.as_ref().filter(|_| self.plan.has_fate()) {
+            self.promises.sealed.note(process);
+        }
         let process = self.alive(who);
         let ticket = process.writer.group.last().expect("a group holds at least one block").ticket;
         process.writer.written = Some(ticket);

@@ -8,6 +8,7 @@ use vigil_crdt::memory::MemoryDisk;
 use vigil_model::{Class, ClassSet, ClusterId, Epoch, LogId, NodeId};
 
 use crate::cluster::event::{Condition, ProcessId};
+use crate::cluster::fate::Upkeep;
 use crate::cluster::process::Process;
 
 /// How a site can be expected to behave.
@@ -60,6 +61,8 @@ pub(crate) struct Site {
     pub(crate) retention: Option<u64>,
     /// How many data bodies it keeps of each log of a peer, if it has a size limit.
     pub(crate) bodies_max: Option<usize>,
+    /// In the world `fate`, what it has instead of `retention` and `bodies_max`.
+    pub(crate) upkeep: Option<Upkeep>,
     /// The seqs at which it has permanently retired bodies, by log and class.
     pub(crate) retired: BTreeMap<(LogId, Class), vigil_model::ranges::Ranges>,
     pub(crate) skew_ns: i64,
@@ -114,6 +117,7 @@ impl Site {
             location: "",
             retention: None,
             bodies_max: None,
+            upkeep: None,
             retired: BTreeMap::new(),
             skew_ns: 0,
             clock_set_ns: None,

@@ -103,6 +103,12 @@ sums! {
     retired: "retirements",
     /// Blocks whose bodies a site deleted for their size.
     evicted: "evicted blocks",
+    /// Times that a hold or a keep rule was seen to keep a body that another member had deleted.
+    saved_elsewhere: "saved elsewhere",
+    /// Questions about deleted bodies that no member held.
+    doubts: "doubts settled",
+    /// Records that list or end objects in cold storage.
+    cold_records: "cold records",
     /// Erasures by filter.
     searches: "searches",
     /// Times that a site called such an erasure done.

@@ -64,7 +64,11 @@ impl Cluster<'_> {
         self.numbers += count;
         let class = self.random.pick(&[Class::Logs, Class::Logs, Class::Logs, Class::Audit, Class::Metrics]);
         let now = self.random.chance(30);
-        self.submit(who, class, sample_records::records(numbers), now, Purpose::Records)?;
+        let records = match self.plan.has_fate() {
+            true => self.dated_records(numbers, self.wall(site)),
+            false => sample_records::records(numbers),
+        };
+        self.submit(who, class, records, now, Purpose::Records)?;
         Ok(())
     }
 

@@ -112,6 +112,8 @@ parts! {
     /// When the rules last changed. Without it they have their grace period again, which protects a restored node.
     pub(crate) RETENTION_RULES_FILE = "retention.rules" => Dropped;
     pub(crate) RETENTION_CLOCK_FILE = "retention.looked" => Rebuilt;
+    /// What was deleted before a hold or a keep rule was known. It describes one state of the store, and no other.
+    pub(crate) UNCHECKED_DELETIONS_FILE = "unchecked-deletions" => Rebuilt;
     pub(crate) DOWNSAMPLED_FILE = "retention.downsampled" => BackedUp;
     pub(crate) COLD_CLOCK_FILE = "archive.looked" => Rebuilt;
     /// One name of an object in each line.

@@ -6,9 +6,6 @@ use vigil_gossip::limits::PENDING_BYTES_MAX;
 use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
 use vigil_model::limits::BODY_BYTES_MAX;
 
-/// How long after its first record a numbering of series can get another: until the end of the hour, and as long as a
-/// write that began by then may take.
-pub(crate) const NUMBERING_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(65 * 60);
 /// The arrivals that one job of downsampling takes, apart from the rest of its last numbering.
 pub(crate) const DOWNSAMPLED_PERIOD_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 /// Bytes of definitions that a VQL query of samples keeps for the next bodies. One numbering may be larger.

@@ -9,8 +9,9 @@ use vigil_crdt::compaction::Survey;
 use vigil_crdt::control::{Control, Op};
 use vigil_crdt::limits::WAIVERS_PER_RECORD_MAX;
 use vigil_crdt::{CommitError, LogHead, LogStore, Prunable, Waiver};
-use vigil_model::ranges::{self, Ranges};
-use vigil_model::{Class, LogId, NodeId, Timestamp};
+use vigil_fate::headers;
+use vigil_model::ranges::Ranges;
+use vigil_model::{LogId, NodeId, Timestamp};
 use vigil_settings::CompactionMode;
 
 use crate::base::clock;
@@ -119,30 +120,13 @@ impl Compaction {
         let survey = Survey {
             store: &*self.store,
             control: &control,
-            expired: self.expired(&control),
+            expired: self.retention.gaps.ask(&*self.store, &self.members, headers::waivable),
             cutoff: self.cutoff(),
             is_stopping: &|| self.shared.is_stopping(),
         };
         let runs = survey.runs_to_waive(&me).into_iter();
         let waivers: Vec<Waiver> = runs.map(|(log, seqs)| Waiver::sign(log, seqs, &self.identity.key)).collect();
         waivers.chunks(WAIVERS_PER_RECORD_MAX).map(|waivers| Op::Waive { waivers: waivers.to_vec() }).collect()
-    }
-
-    /// See [`Survey::expired`].
-    fn expired(&self, control: &Control) -> BTreeMap<(LogId, Class), Ranges> {
-        let mut expired = self.retention.gaps.deleted_by_all(&*self.store, &self.members);
-        // A hold may have saved events on another member after this one had deleted them.
-        expired.retain(|(_, class), _| !control.holds().active().any(|hold| hold.classes.has(*class)));
-        for ((log, class), seqs) in &mut expired {
-            // An author needs the headers until it has marked them, since the lake goes by the marks. And only the
-            // records of its former cluster tell what an adopted log has in cold storage.
-            let awaits_mark = log.node == self.members.me() && self.retention.longest_age(*class).is_some();
-            if awaits_mark || control.adopted(log).is_some() {
-                let unmarked = ranges::subtract(seqs, &control.expired(log, *class));
-                *seqs = ranges::subtract(seqs, &unmarked);
-            }
-        }
-        expired
     }
 
     /// Prunes the waived blocks, and returns all that are pruned by now.

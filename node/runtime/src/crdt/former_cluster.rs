@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 use vigil_backend::{Missing, MissingKind};
 use vigil_crdt::control::{ColdObject, Op, load_log};
 use vigil_crdt::{LogHead, LogStore, StoreError};
+use vigil_fate::{Stretch, stretches};
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, LogId, Timestamp};
 use vigil_query::TimeRange;
@@ -20,7 +21,6 @@ use crate::base::cluster::identity::has_left;
 use crate::base::cluster::members::Members;
 use crate::base::subsystem::Foundation;
 use crate::crdt::retention::RetentionTracker;
-use crate::crdt::stretches::{Stretch, stretches};
 
 /// The logs of other clusters in this node's store.
 pub(crate) struct FormerCluster {
@@ -72,7 +72,8 @@ impl FormerCluster {
             Ok(absent) => absent,
             Err(error) => return vec![self.missing_because(&format!("its records cannot be read: {error}"))],
         };
-        let outlived = self.retention.longest_age(class).map_or(Timestamp::MIN, |age| clock::now().minus(age));
+        let outlived =
+            self.retention.lifetimes().of_events(class).map_or(Timestamp::MIN, |age| clock::now().minus(age));
         let matters = |Absent { log, stretch, .. }: &&Absent| {
             time.overlaps(stretch.first, stretch.last) && stretch.last >= outlived && self.is_former(log)
         };

@@ -3,7 +3,6 @@
 pub(crate) mod backup;
 pub(crate) mod cold_storage;
 pub(crate) mod compaction;
-pub(crate) mod dropped;
 pub(crate) mod erased;
 pub(crate) mod former_cluster;
 pub(crate) mod integrity;
@@ -15,5 +14,4 @@ pub(crate) mod pruning;
 pub(crate) mod rebuild;
 pub(crate) mod retention;
 pub(crate) mod signed_bodies;
-pub(crate) mod stretches;
 pub(crate) mod wire;

@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use crossbeam_channel::Sender;
 use vigil_backend::{Metrics, Status};
-use vigil_crdt::control::Control;
-use vigil_crdt::{CommitError, LogHead, LogStore, Prunable, PrunedHeaders};
+use vigil_crdt::{CommitError, LogStore, Prunable, PrunedHeaders};
+use vigil_fate::headers::{keepers, needed};
 use vigil_gossip::Bound;
-use vigil_model::ranges::{self, Ranges};
+use vigil_model::ranges;
 use vigil_model::{Class, LogId, NodeId, Timestamp};
 use vigil_node::Node;
 use vigil_settings::HeaderPruning;
@@ -91,7 +91,7 @@ impl Pruning {
             let Some(head) = self.store.log_head(&log) else { continue };
             match sealed_before(&*self.store, head.number, blocks.min(head.seq + 1), cutoff) {
                 Ok(old) => {
-                    let seqs = ranges::subtract(std::slice::from_ref(&(0..old)), &needed(&control, &head));
+                    let seqs = ranges::subtract(std::slice::from_ref(&(0..old)), &needed(&control, &log));
                     chosen.push(Prunable::KeptElsewhere(log, seqs));
                 }
                 Err(error) => tracing::debug!(%log, %error, "the headers of a damaged log wait for its repair"),
@@ -154,11 +154,6 @@ impl Subsystem for Pruning {
     }
 }
 
-/// Returns the other full members that have never declared that they prune.
-fn keepers(control: &Control, me: NodeId) -> impl Iterator<Item = &NodeId> {
-    control.full_members().filter(move |member| **member != me && !control.prunes_headers(member))
-}
-
 /// Returns for each log the number of blocks that at least `copies` keepers hold.
 ///
 /// A keeper counts only if this node has caught up with its control records since making its own declaration. Of two
@@ -176,17 +171,4 @@ fn kept_elsewhere(node: &Node, copies: usize, declared_at: Timestamp) -> Vec<(Lo
     // The headers of a forked log are evidence.
     let unforked = node.views().filter(|(_, view)| !matches!(view.bound, Bound::Frozen(_)));
     unforked.filter_map(|(log, _)| kept(log)).collect()
-}
-
-/// Returns the blocks whose headers have a use even after their bodies have left this disk.
-fn needed(control: &Control, head: &LogHead) -> Ranges {
-    let log = &head.log;
-    // Objects in cold storage are checked against the headers.
-    let archived = |class| ranges::subtract(&control.archived(log, class), &control.expired(log, class));
-    let mut needed: Ranges = Class::ALL.into_iter().flat_map(archived).collect();
-    // The root that a checkpoint states can be computed only if no summary spans its end.
-    let positions = control.checkpoints().into_iter().flat_map(|checkpoint| checkpoint.positions);
-    let ends = positions.filter(|(of, _, _)| of == log).map(|(_, blocks, _)| blocks.saturating_sub(1)..*blocks);
-    needed.extend(ends);
-    ranges::normalise(needed)
 }

@@ -7,12 +7,12 @@ use vigil_crdt::body::{self, NotAdmitted, Salts};
 use vigil_crdt::control::Erasures;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt::{EncodedBody, LogStore};
+use vigil_fate::LegalHolds;
 use vigil_gossip::Fault;
 use vigil_model::{BlockRef, BodyDigest, ClassSet, EventId, Records, SignedHeader, Timestamp};
 use vigil_node::{Checked, OfferId, Ticket};
 
 use crate::base::writing::prepared::{Outcome, Prepared};
-use crate::crdt::retention::legal_holds::LegalHolds;
 
 /// A peer's block to check.
 pub(crate) struct CheckJob {

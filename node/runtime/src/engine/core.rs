@@ -17,6 +17,7 @@ use tokio::sync::{broadcast, oneshot};
 use vigil_backend::TailBatch;
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Control, Op};
+use vigil_fate::LegalHolds;
 use vigil_model::{Class, LogId, LogNumber, Records, RequestId, Timestamp};
 use vigil_node::{
     Effect, Effects, Input, Mode, Node, Offer, OfferId, Receipt, Refusal, Status, Submission, SubmissionId, Ticket,
@@ -38,7 +39,7 @@ use crate::base::writing::memory_buffer::MemoryBuffer;
 use crate::base::writing::message::{CoreMessage, Denied};
 use crate::base::writing::offers::{Held, Offers};
 use crate::base::writing::prepared::{Outcome, Prepared};
-use crate::crdt::retention::legal_holds::LegalHolds;
+use crate::crdt::retention::hold_filter;
 use crate::gossip::replication::replicator::Replicator;
 use crate::gossip::replication::trace;
 
@@ -100,7 +101,7 @@ impl Core {
         replicator.snapshots.refresh(&node);
         Core {
             alerts: ForkAlerts::new(node.control()),
-            legal_holds: Arc::new(LegalHolds::read(node.control().holds(), &*store)),
+            legal_holds: Arc::new(hold_filter::legal_holds(node.control().holds(), &*store)),
             hidden: BTreeMap::new(),
             to_hide: true,
             applied: node.control().clone(),
@@ -351,7 +352,7 @@ impl Core {
         self.contacts_stale = true;
         let holds_changed = !control.holds().is_same(before.holds());
         if holds_changed {
-            self.legal_holds = Arc::new(LegalHolds::read(control.holds(), &*self.store));
+            self.legal_holds = Arc::new(hold_filter::legal_holds(control.holds(), &*self.store));
             // Events under a legal hold were visible, and must be hidden again once it is released.
             self.hidden.clear();
         }

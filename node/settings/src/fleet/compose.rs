@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use vigil_fate::rules::Rules;
 use vigil_fleet::{Document, format_name};
 use vigil_host::Subject;
 use vigil_ingest::{Confinement, Files, InputKind, NoFiles, NoNames, Resolver, Source, Sources, Spec, StageContext};
@@ -12,7 +13,6 @@ use vigil_model::tree::{Content, Entry, Node};
 use super::paths::{ConfinedFiles, check_paths, private_paths, resolved};
 use super::validate::{forbidden, input_name, without_secrets};
 use super::{FleetSettings, Refusal, Validation, entries, items, made, retention, scalars, scrubbing, text};
-use crate::retention_rules::Rules;
 use crate::sections::{RelativeFiles, host_facts};
 use crate::{CheckSettings, InputConfig, Loaded, ScrapeSettings, Sections, Values};
 

@@ -1,9 +1,8 @@
 //! Combines the retention of documents with that of a node's own file.
 
+use vigil_fate::rules::{ClassRule, DownsampleRule, Rules};
 use vigil_fleet::Document;
 use vigil_model::Class;
-
-use crate::retention_rules::{ClassRule, DownsampleRule, Rules};
 
 /// Returns the rules of a node with these documents, of which a later one overrides an earlier one.
 pub fn retention<'d>(own: &Rules, documents: impl IntoIterator<Item = &'d Document>) -> Rules {

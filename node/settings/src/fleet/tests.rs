@@ -5,12 +5,12 @@ use std::os::unix::fs::symlink;
 use std::sync::Arc;
 use std::time::Duration;
 
+use vigil_fate::rules::Rules;
 use vigil_fleet::Document;
 use vigil_ingest::{InputKind, NoNames, Sources};
 use vigil_model::{Class, Timestamp};
 
 use super::*;
-use crate::retention_rules::Rules;
 use crate::{Layers, load};
 
 /// A node whose directory is written `@` in settings.

@@ -4,8 +4,8 @@
 //! shortly after the clock of their node was set. An event that a node has deleted counts while it is on another member
 //! and has not expired there.
 
-use vigil_crdt::control::DeletedBodies;
 use vigil_crdt::{Dropped, LogHead, LogStore};
+use vigil_fate::{Fate, Floors, Memory, Replica};
 use vigil_model::{BlockRef, Class, LogId, NodeId, Timestamp, ranges};
 use vigil_node::LAG_MAX_MS;
 
@@ -27,7 +27,7 @@ impl Cluster<'_> {
         let it = &self.sites[site];
         let clock_is_steady = self.clock_is_steady(site);
         let Some(process) = it.process.as_ref() else { return Ok(()) };
-        if !it.counts() || !clock_is_steady {
+        if !it.counts() || !clock_is_steady || self.plan.has_fate() {
             return Ok(());
         }
         let now = self.wall(site);
@@ -71,22 +71,20 @@ impl Cluster<'_> {
     pub(crate) fn holders_of_deleted(&self, process: &Process, head: &LogHead, class: Class) -> Option<Vec<NodeId>> {
         let site = process.who.site;
         let control = process.node.control();
-        let policy = self.sites[site].storage_policy();
-        let now = self.retention_time(site);
         let dropped = head.dropped.get(&class)?;
         // Simulated events age from their seal time.
-        let newest = dropped.ranges().last().map_or(0, |last| last.end - 1);
-        let dropped = Dropped { last: sealed(process, &head.log, newest), ..dropped.clone() };
-        let deleted = DeletedBodies {
-            by: process.log.node,
-            policy: &policy,
-            log: head.log,
-            class,
-            dropped: &dropped,
-            seqs: &dropped.ranges(),
-        };
-        let dropped_by_all = process.node.dropped_by_all(&control.possible_holders(&deleted, now), &head.log, class);
-        control.lacking(&deleted, dropped_by_all, now)
+        let newest = sealed(process, &head.log, dropped.ranges().last().map_or(0, |last| last.end - 1));
+        let dropped = Dropped { first: newest, last: newest, ..dropped.clone() };
+        let mut memory = Memory::default();
+        memory.policy = self.sites[site].storage_policy();
+        let members = control.active_members().copied().collect();
+        memory.floors = Floors::look_up(&process.node, &[((head.log, class), members)].into());
+        let now = self.retention_time(site);
+        let replica = Replica { store: &process.store, control, memory: &memory, me: process.log.node, now };
+        let mut lacking = replica.fates_of_deleted(head.log, class, &dropped);
+        lacking.retain(|portion| portion.fate != Fate::Expired);
+        (!lacking.is_empty())
+            .then(|| lacking.into_iter().filter_map(|it| it.deleted).flat_map(|it| it.holders).collect())
     }
 
     /// Checks that no other member holds unexpired events that a site has deleted. Returns whether it has deleted any.

@@ -23,7 +23,7 @@ type Holdings = BTreeMap<LogId, Vec<(Hash, Vec<(Class, Hash)>)>>;
 
 impl Cluster<'_> {
     /// Returns the running members that must end up with everything.
-    pub(super) fn counted(&self) -> Vec<(&Site, &Process)> {
+    pub(crate) fn counted(&self) -> Vec<(&Site, &Process)> {
         let sites = self.sites.iter().filter(|site| site.counts());
         sites.filter_map(|site| Some((site, site.process.as_ref()?))).collect()
     }

@@ -51,7 +51,7 @@ impl Promises {
     }
 
     /// Returns the offsets in a body whose erasure was requested.
-    pub(super) fn requested_offsets(&self, log: &LogId, seq: u64, class: Class) -> Vec<u32> {
+    pub(crate) fn requested_offsets(&self, log: &LogId, seq: u64, class: Class) -> Vec<u32> {
         let offsets = self.requested.get(&(*log, seq, class));
         offsets.map_or_else(Vec::new, |offsets| offsets.iter().copied().collect())
     }
@@ -83,7 +83,7 @@ pub(crate) fn live(process: &Process, target: &Target) -> Vec<(u32, bool)> {
     let Some((_, records)) = stored(&process.store, target) else { return Vec::new() };
     let control = process.node.control();
     let here = target.offsets.iter().filter_map(|offset| Some((*offset, records.get(*offset as usize)?)));
-    here.map(|(offset, record)| (offset, is_kept(control, target.class, record.time()))).collect()
+    here.map(|(offset, record)| (offset, is_kept(control, target.class, &record))).collect()
 }
 
 /// Counts the events of a target that are erased but may still be in files.

@@ -18,6 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use vigil_model::ranges::Ranges;
 use vigil_model::{Class, Hash, LogId, RequestId};
 
+use crate::cluster::fate::Sealed;
 use crate::cluster::searching::OpenedSearch;
 pub(crate) use converged::body;
 use durable::Acknowledged;
@@ -32,6 +33,8 @@ pub(crate) struct Promises {
     signed: BTreeMap<(LogId, u64), Hash>,
     /// The seqs that the age rule of any node has deleted, by log and class.
     expired: BTreeMap<(LogId, Class), Ranges>,
+    /// In the world `fate`.
+    pub(crate) sealed: Sealed,
     pub(crate) searches: Vec<OpenedSearch>,
     /// The searches that each site has called done.
     done: BTreeSet<(RequestId, usize)>,

@@ -27,6 +27,11 @@ pub(crate) fn held_seqs(log: &LogId, class: Class) -> Ranges {
 }
 
 impl Promises {
+    pub(crate) fn note_expired(&mut self, log: &LogId, class: Class, seqs: &[Range<u64>]) {
+        let known = self.expired.entry((*log, class)).or_default();
+        *known = ranges::union(known, seqs);
+    }
+
     /// Whether the age rule of any node has deleted this body.
     pub(crate) fn has_expired(&self, log: &LogId, class: Class, seq: u64) -> bool {
         self.expired.get(&(*log, class)).is_some_and(|expired| ranges::containing(expired, seq).is_some())
@@ -44,8 +49,7 @@ impl Cluster<'_> {
         dropped: &[Range<u64>],
     ) -> CheckResult {
         let deleted = ranges::subtract(asked, &ranges::subtract(asked, dropped));
-        let known = self.promises.expired.entry((*log, class)).or_default();
-        *known = ranges::union(known, &deleted);
+        self.promises.note_expired(log, class, &deleted);
         self.note_retired(who, log, class, &deleted)
     }
 

@@ -154,7 +154,7 @@ impl Cluster<'_> {
     }
 
     /// Returns the process whose workers are doing their round.
-    fn running(&self, who: ProcessId) -> &Process {
+    pub(crate) fn running(&self, who: ProcessId) -> &Process {
         self.sites[who.site].process.as_ref().expect("no process ends during a round")
     }
 }

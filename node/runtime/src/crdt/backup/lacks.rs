@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 
 use vigil_crdt::LogHead;
+use vigil_fate::{Fate, Stretch, stretches};
 use vigil_model::{Class, ClassSet, LogId, Timestamp, ranges};
 use vigil_query::TimeRange;
 
 use super::directory::{Extent, Lack};
 use super::redundancy;
 use super::service::BackupService;
-use crate::crdt::retention::gaps::Fate;
-use crate::crdt::stretches::{Stretch, stretches};
 
 /// The ends of the logs before a checkpoint, and the state just after it.
 pub(super) struct Holdings {
@@ -60,10 +59,9 @@ impl Holdings {
             let end = control.bound(&log).unwrap_or(u64::MAX).min(before.seq + 1);
             let mut absent =
                 ranges::clip(&ranges::union(&before.absent_seqs(class), &after.absent_seqs(class)), 0..end);
-            let settled = ranges::union(&control.expired(&log, class), control.lost(&log, class));
-            let deleted_everywhere = fates.iter().filter(|(of, _, fate)| *of == log && *fate == Fate::Irrelevant);
-            for needless in deleted_everywhere.map(|(_, seqs, _)| seqs).chain([&settled]).chain(archived.get(&log)) {
-                absent = ranges::subtract(&absent, needless);
+            let settled = fates.with(&[Fate::Expired, Fate::AcceptedLoss]).filter(|(of, _)| *of == log);
+            for needless in settled.map(|(_, seqs)| seqs).chain(archived.get(&log).cloned()) {
+                absent = ranges::subtract(&absent, &needless);
             }
             for Stretch { seqs, events, .. } in stretches(&*service.store, after, class, &absent) {
                 lacks.push(Lack {

@@ -8,12 +8,12 @@ use std::cell::LazyCell;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use vigil_fate::floor;
 use vigil_model::{Class, ClassSet, LogId};
 
 use super::service::BackupService;
 use crate::crdt::backup::directory::{Backup, BackupError, LogEnd, Manifest, Verifier};
 use crate::crdt::cold_storage::{ColdStorageError, name};
-use crate::crdt::retention::floor;
 
 /// The result of pruning surplus backups.
 #[derive(Default)]

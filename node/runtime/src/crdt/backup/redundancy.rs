@@ -13,6 +13,7 @@ use tokio::sync::oneshot;
 use vigil_backend::{ClusterFailure, Redundancy};
 use vigil_crdt::control::{ColdObject, Profile};
 use vigil_crdt::{LogHead, LogStore};
+use vigil_fate::{floor, listed};
 use vigil_model::{Class, ClassSet, LogId, Timestamp};
 use vigil_node::Node;
 
@@ -22,7 +23,6 @@ use crate::base::os::files::write_private;
 use crate::base::task::{blocking, flat};
 use crate::base::writing::message::{CoreMessage, send_to_core};
 use crate::crdt::backup::directory::{Backup, BackupError, Manifest, Stores};
-use crate::crdt::retention::{floor, listed};
 
 /// Why a copy would be lost together with the data.
 const SAME_DISK: &str = "it is on the file system of the data";

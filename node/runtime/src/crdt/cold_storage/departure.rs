@@ -10,6 +10,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use vigil_backend::Handover;
 use vigil_crdt::control::ColdObject;
+use vigil_fate::stretches;
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::units::events_text;
 use vigil_model::{Class, LogId, NodeId};
@@ -21,7 +22,6 @@ use super::index;
 use super::object::name;
 use crate::base::calls::{CallRefusal, Calls, Kind};
 use crate::base::task::blocking;
-use crate::crdt::stretches::stretches;
 
 /// The request is a list of nodes, and the reply has the names of their objects in the member's store.
 const KIND: Kind = "cold-objects/1";

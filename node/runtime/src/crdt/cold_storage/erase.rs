@@ -11,7 +11,7 @@ use super::object::{self, ObjectName, Opened, name};
 use super::pack::{Bodies, ErasureFilter, Packer, erase_all};
 use super::repair::is_here;
 use super::{ColdStorage, index};
-use crate::crdt::retention::legal_holds::LegalHolds;
+use crate::crdt::retention::hold_filter;
 
 impl ColdStorage {
     /// Destroys the events of these requests in the objects of this node's logs; other nodes clean their own. Returns,
@@ -117,7 +117,7 @@ impl ColdStorage {
             Ok(opened) => opened,
             Err(error) => return self.replace_unreadable(packer, listed, error),
         };
-        let legal_holds = LegalHolds::read(control.holds(), &*self.store);
+        let legal_holds = hold_filter::legal_holds(control.holds(), &*self.store);
         let erasure_filter = ErasureFilter { erasures: control.erasures(), legal_holds: &legal_holds };
         let erased = erase_all(&*self.store, &listed.log, &mut frames, &erasure_filter)?;
         // Of two objects with the same blocks, the list prefers the one with more erased events; the other is removed.

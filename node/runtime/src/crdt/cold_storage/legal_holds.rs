@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use vigil_crdt::control::ColdObject;
 use vigil_crdt::transfer::WireBody;
+use vigil_fate::LegalHolds;
 use vigil_model::{BlockRef, Class, LogId};
 
 use super::ColdStorage;
 use super::error::ColdStorageError;
 use super::object::name;
-use crate::crdt::retention::legal_holds::LegalHolds;
+use crate::crdt::retention::hold_filter;
 
 impl ColdStorage {
     /// Returns how many of these events, given as offsets by body, a legal hold preserves in cold storage. Those on
@@ -19,7 +20,7 @@ impl ColdStorage {
         bodies: impl Iterator<Item = (&'a LogId, u64, Class, &'a [u32])>,
     ) -> Result<u64, ColdStorageError> {
         let control = self.members.snapshot();
-        let legal_holds = LegalHolds::read(control.holds(), &*self.store);
+        let legal_holds = hold_filter::legal_holds(control.holds(), &*self.store);
         if legal_holds.is_empty() {
             return Ok(0);
         }
@@ -45,7 +46,7 @@ impl ColdStorage {
         &self,
         bodies: impl Iterator<Item = (&'a LogId, u64, Class, &'a [u32])>,
     ) -> Result<u64, ColdStorageError> {
-        let legal_holds = LegalHolds::read(self.members.snapshot().holds(), &*self.store);
+        let legal_holds = hold_filter::legal_holds(self.members.snapshot().holds(), &*self.store);
         if legal_holds.is_empty() {
             return Ok(0);
         }

@@ -44,7 +44,7 @@ use vigil_client::ColdStorageTransport;
 use vigil_crdt::control::{ColdObject, Op};
 use vigil_crdt::{Layout, LogStore};
 use vigil_crdt_object_store::{Objects, ObjectsError};
-use vigil_model::{Class, Hash, LogId, ranges};
+use vigil_model::{Class, Hash, LogId};
 use vigil_settings::ColdStorageSettings;
 
 use self::cache::Cache;
@@ -62,6 +62,7 @@ pub(crate) use self::status::ColdStorageService;
 use self::status::ColdStorageTracker;
 pub(crate) use self::worker::ColdStorageWorker;
 use crate::base::calls::Calls;
+use crate::base::clock;
 use crate::base::cluster::identity::Identity;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
@@ -209,12 +210,9 @@ impl ColdStorage {
     /// Returns whether all unretired bodies of a class of a log below `until` are in cold storage.
     pub(crate) fn has_below(&self, log: &LogId, class: Class, until: u64) -> bool {
         let control = self.members.snapshot();
-        let Some(head) = self.store.log_head(log) else { return false };
-        // Their author may not have marked them yet, or never will.
-        let retired = head.dropped.get(&class).map_or_else(Vec::new, |it| ranges::subtract(&it.ranges(), &it.early()));
-        let settled = ranges::normalise([retired, control.expired(log, class), control.archived(log, class)].concat());
-        let others = ranges::subtract(std::slice::from_ref(&(0..until)), &settled);
-        !lost::may_list_body(&*self.store, &head, class, others)
+        self.store
+            .log_head(log)
+            .is_some_and(|head| self.view(&control, clock::now()).has_all_below(&head, class, until))
     }
 
     /// Fetches an object and verifies it against local data. An object that fails is not used, and is reported in the

@@ -8,12 +8,11 @@ use vigil_crdt::stored::StoredBody;
 use vigil_crdt::subtrees::Subtrees;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt::{BlockError, Layout, LogHead, LogStore, StoreError, body};
+use vigil_fate::{LegalHolds, old_bodies};
 use vigil_model::{BlockRef, Class, ClassSet, ClusterId, LogId, NodeId, SignedHeader, Timestamp, ranges};
 
 use super::object;
 use crate::base::headers::{held, stretch};
-use crate::crdt::retention;
-use crate::crdt::retention::legal_holds::LegalHolds;
 
 /// Approximate size of a block header.
 const HEADER_BYTES: u64 = 300;
@@ -62,12 +61,7 @@ impl Packer {
         limits: &Limits,
         erasure_filter: &ErasureFilter<'_>,
     ) -> Result<Option<Packed>, StoreError> {
-        let absent = head.absent_seqs(class).into_iter().find(|range| range.end > from);
-        let hole = absent.map_or(u64::MAX, |range| range.start);
-        let old = || {
-            let bodies = retention::Bodies::from(store, head.number, class, from);
-            bodies.take_while(move |body| body.seq < hole && body.aged_from() < limits.before)
-        };
+        let old = || old_bodies(store, head, class, from, limits.before);
         let Some(first) = old().next() else { return Ok(None) };
         let waited = first.aged_from() < limits.waited;
         // Compressed bodies are no larger than plain ones, so the headers show when there cannot be enough.

@@ -12,7 +12,7 @@ use super::ColdStorage;
 use super::error::{ColdStorageError, NoLocalCopy};
 use super::object::{ObjectName, name};
 use super::pack::{Bodies, ErasureFilter, Packer};
-use crate::crdt::retention::legal_holds::LegalHolds;
+use crate::crdt::retention::hold_filter;
 
 impl ColdStorage {
     /// Repairs the objects known to be damaged or missing whose events are all on this disk.
@@ -43,7 +43,7 @@ impl ColdStorage {
         }
         let cannot = |source| ColdStorageError::Unrepairable { name: old.clone(), source };
         let head = self.store.log_head(&listed.log).ok_or_else(|| cannot(NoLocalCopy::NoLog))?;
-        let legal_holds = LegalHolds::read(control.holds(), &*self.store);
+        let legal_holds = hold_filter::legal_holds(control.holds(), &*self.store);
         let erasure_filter = ErasureFilter { erasures: control.erasures(), legal_holds: &legal_holds };
         packer.layout = self.layout();
         let packed = packer.again(&*self.store, (&head, listed), imported, &erasure_filter);

@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use vigil_crdt::LogHead;
 use vigil_crdt::control::{ColdObject, Control, Op};
-use vigil_model::{Backoff, BlockRef, Class, LogId, NodeId, Timestamp, ranges};
-use vigil_node::RetireWhy;
+use vigil_fate::ColdView;
+use vigil_model::{Backoff, Class, LogId, NodeId, Timestamp, ranges};
+use vigil_node::{BodyRanges, RetireWhy};
 
 use super::ColdStorage;
 use super::encryption::RecoveryKey;
 use super::error::ColdStorageError;
-use super::lost::{may_list_body, only_in_cold_storage};
+use super::lost::only_in_cold_storage;
 use super::orphans::Orphans;
 use super::pack::{self, ErasureFilter, Limits};
 use super::removed_members::RemovedMembers;
@@ -22,11 +23,10 @@ use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::data_dir::COLD_CLOCK_FILE;
 use crate::base::headers::sealed;
-use crate::base::limits::NUMBERING_TIME_MAX;
 use crate::base::worker::{BlockingWorker, Next, Outcome};
 use crate::base::writing::message::CoreMessage;
-use crate::crdt::retention::legal_holds::LegalHolds;
-use crate::crdt::retention::{Bodies, ClockGuard, Numberings, floor};
+use crate::crdt::retention::ClockGuard;
+use crate::crdt::retention::hold_filter;
 
 /// Bounds of the interval between passes, which is a tenth of `archive.after`.
 const PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(15 * 60));
@@ -210,12 +210,13 @@ impl ColdStorageWorker {
             }
         }
         let mut trusted_now = None;
-        if classes.iter().any(|class| self.cold_storage.age_limit(*class, false).is_some()) {
+        let lifetimes = self.cold_storage.retention.lifetimes();
+        if classes.iter().any(|class| lifetimes.of_objects(*class).is_some()) {
             let peer_time = heads.iter().filter(|head| head.log.node != me).map(sealed).max();
             match self.clock_guard.check(now, self.last_sealed, peer_time) {
                 Ok(()) => {
                     trusted_now = Some(now);
-                    problems.extend(self.end(&classes, now).err());
+                    problems.extend(self.end(now).err());
                 }
                 Err(jump) => problems.push(jump.into()),
             }
@@ -309,10 +310,10 @@ impl ColdStorageWorker {
         while !self.cold_storage.is_stopping() {
             let mut packer = self.cold_storage.busy.lock();
             let control = self.cold_storage.members.snapshot();
-            let legal_holds = LegalHolds::read(control.holds(), &*self.cold_storage.store);
+            let legal_holds = hold_filter::legal_holds(control.holds(), &*self.cold_storage.store);
             let erasure_filter = ErasureFilter { erasures: control.erasures(), legal_holds: &legal_holds };
             packer.layout = self.cold_storage.layout();
-            let from = first_unarchived(&control, head, class);
+            let from = self.cold_storage.view(&control, now).first_unarchived(head, class);
             let packed = packer.next(&*self.cold_storage.store, (head, class, from), &limits, &erasure_filter);
             let Some(packed) = packed? else { return Ok(()) };
             self.cold_storage.upload(packed.listed, packed.bytes)?;
@@ -321,32 +322,15 @@ impl ColdStorageWorker {
     }
 
     /// Retires old objects for all nodes, unless a legal hold may cover them.
-    fn end(&self, classes: &[Class], now: Timestamp) -> Result<(), ColdStorageError> {
+    fn end(&self, now: Timestamp) -> Result<(), ColdStorageError> {
         let control = self.cold_storage.members.snapshot();
-        let legal_holds = LegalHolds::read(control.holds(), &*self.cold_storage.store);
-        let mut over: Vec<(LogId, Class, u64)> = Vec::new();
-        // Some logs only exist in cold storage.
-        let logs: BTreeSet<LogId> = control.cold_objects().map(|object| object.log).collect();
-        for log in logs.into_iter().filter(|log| log.node == self.me) {
-            let blocks = self.cold_storage.store.log_head(&log).map_or(0, |head| head.seq + 1);
-            for class in classes {
-                let has_headers = control.cold_objects_of(&log, *class).all(|object| object.until <= blocks);
-                let Some(before) = self.cold_storage.age_limit(*class, has_headers).map(|keep| now.minus(keep)) else {
-                    continue;
-                };
-                // The samples of the following objects may need the definitions in this one.
-                let before = if *class == Class::Metrics { before.minus(NUMBERING_TIME_MAX) } else { before };
-                let ends = control.cold_objects_of(&log, *class).take_while(|object| {
-                    self.cold_storage.aged_from(object) < before
-                        && !legal_holds.may_keep(*class, object.first, object.last)
-                });
-                over.extend(ends.map(|object| object.until).max().map(|until| (log, *class, until)));
-            }
-        }
+        let legal_holds = hold_filter::legal_holds(control.holds(), &*self.cold_storage.store);
+        let lifetimes = self.cold_storage.retention.lifetimes();
+        let over =
+            self.cold_storage.view(&control, now).ended(self.cold_storage.settings.classes, &lifetimes, &legal_holds);
         if over.is_empty() {
             return Ok(());
         }
-        over.sort_unstable();
         for positions in over.chunks(vigil_crdt::limits::RETIRE_POSITIONS_MAX) {
             self.cold_storage.change(Op::Retire { positions: positions.to_vec() })?;
         }
@@ -357,31 +341,12 @@ impl ColdStorageWorker {
     /// Drops uploaded bodies that are old enough. Their objects are verified right before, because they may then be the
     /// only copy.
     fn drop_local(&self, head: &LogHead, class: Class, before: Timestamp) -> Result<(), ColdStorageError> {
-        let floor = floor(head, class);
         let control = self.cold_storage.members.snapshot();
-        let dropped = head.dropped_seqs(class);
-        let mut due = Vec::new();
-        let mut end = floor;
-        for object in control.cold_objects_of(&head.log, class).filter(|object| object.until > floor) {
-            let skipped = ranges::subtract(std::slice::from_ref(&(end..object.from.max(end))), &dropped);
-            if may_list_body(&*self.cold_storage.store, head, class, skipped)
-                || self.cold_storage.aged_from(object) >= before
-            {
-                break;
-            }
-            end = object.until;
-            due.push(object);
-        }
-        let numberings = Numberings { store: &*self.cold_storage.store, head, now: clock::now() };
-        let boundary = |seq| if class == Class::Metrics && seq > floor { numberings.boundary_before(seq) } else { seq };
-        let end = boundary(end);
-        if Bodies::from(&*self.cold_storage.store, head.number, class, floor).next().is_none_or(|body| body.seq >= end)
-        {
-            return Ok(());
-        }
-        let mut until = floor;
+        let view = self.cold_storage.view(&control, clock::now());
+        let Some(due) = view.local_drop(head, class, before) else { return Ok(()) };
+        let mut until = 0;
         let mut all_sound = true;
-        let checked = due.into_iter().try_for_each(|object| {
+        let checked = due.objects.iter().try_for_each(|object| {
             // Other nodes may use their own object stores.
             let is_ours = head.log.node == self.me;
             if !all_sound && !is_ours {
@@ -398,23 +363,18 @@ impl ColdStorageWorker {
             }
             Ok(())
         });
-        let until = boundary(until);
-        if until > floor {
+        if let Some(until) = due.until(until) {
             self.retire(head.log, class, until);
         }
         checked
     }
 
     fn retire(&self, log: LogId, class: Class, until: u64) {
-        let seqs = std::iter::once(0..until).collect();
+        let ColdStorage { store, members, retention, core, .. } = &*self.cold_storage;
+        let bodies = BodyRanges { log, class, seqs: std::iter::once(0..until).collect() };
+        retention.gaps.remember(|known| known.note_unread(&**store, &members.snapshot(), &bodies));
         // If the core thread is gone, the process is exiting.
-        let _ = self.cold_storage.core.send(CoreMessage::Retire {
-            why: RetireWhy::Archived,
-            log,
-            class,
-            seqs,
-            holds: None,
-        });
+        let _ = core.send(CoreMessage::Retire { why: RetireWhy::Archived, log, class, seqs: bodies.seqs, holds: None });
     }
 
     /// Stops requesting bodies that only exist in cold storage. A node that joined late would otherwise request them
@@ -430,36 +390,7 @@ impl ColdStorageWorker {
 }
 
 impl ColdStorage {
-    /// Returns the age at which the worker ends an object. Retention does that by itself if it has the object's
-    /// headers.
-    pub(super) fn age_limit(&self, class: Class, has_headers: bool) -> Option<Duration> {
-        let of_retention = self.retention.longest_age(class).filter(|_| !has_headers);
-        let rules = self.retention.rules();
-        // `archive.keep` changes only at a restart, so reloaded rules may keep events for longer. An ambiguous one may
-        // too.
-        let agrees_with_rules = |keep: &Duration| rules.ambiguous.is_empty() && !rules.keep_longer_than(class, *keep);
-        self.settings.keep.filter(agrees_with_rules).into_iter().chain(of_retention).min()
-    }
-
-    /// Returns the time from which an object ages: that of its newest event, but no later than its arrival.
-    pub(super) fn aged_from(&self, object: &ColdObject) -> Timestamp {
-        let store = &self.store;
-        let last_block = store.log_number(&object.log).map(|log| BlockRef { log, seq: object.until - 1 });
-        let header = last_block.and_then(|block| store.header(block).ok().flatten());
-        header.map_or(object.last, |signed| object.last.min(signed.header.sealed.time()))
-    }
-}
-
-/// Returns the first seq of a class of a log that is in no object. Bodies that only peers hold for this node are
-/// skipped and never uploaded.
-fn first_unarchived(control: &Control, head: &LogHead, class: Class) -> u64 {
-    let dropped = head.dropped_seqs(class);
-    let mut first = 0;
-    loop {
-        first = control.cold_storage_until(&head.log, class, first);
-        match ranges::containing(&dropped, first) {
-            Some(range) => first = range.end,
-            None => return first,
-        }
+    pub(super) fn view<'a>(&'a self, control: &'a Control, now: Timestamp) -> ColdView<'a> {
+        ColdView { store: &*self.store, control, me: self.members.me(), now }
     }
 }

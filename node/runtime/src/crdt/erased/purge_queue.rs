@@ -6,13 +6,13 @@ use std::ops::Range;
 use crossbeam_channel::{Receiver, Sender};
 use parking_lot::Mutex;
 use vigil_crdt::LogStore;
+use vigil_fate::DroppedBodies;
 use vigil_index::SourceError;
 use vigil_index_tantivy::{PartitionName, PurgeSource};
 use vigil_model::{BlockRef, Class, LogId, LogNumber, Records, Timestamp, ranges};
 
 use crate::base::clock;
 use crate::base::error::source_error;
-use crate::crdt::dropped::DroppedBodies;
 
 /// The index work left by one round of erasures.
 pub(crate) struct Purge {

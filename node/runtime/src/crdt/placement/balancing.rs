@@ -10,6 +10,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
+use vigil_fate::Volumes;
 use vigil_model::{Class, NodeId};
 use vigil_node::{DiskUse, balancing_moves};
 use vigil_settings::Settings;
@@ -18,7 +19,7 @@ use super::{DATA, PlacementService};
 use crate::base::calls::{CallRefusal, Kind};
 use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Worker};
-use crate::crdt::retention::{FreeSpace, Volumes};
+use crate::crdt::retention::FreeSpace;
 
 /// The request is empty, and the reply is the member's latest [`Report`], if it has one yet.
 const KIND: Kind = "disk-use/1";
@@ -76,7 +77,7 @@ impl PlacementService {
     /// Returns `None` if the file system does not tell its free space. It may block.
     fn measure_disk(&self) -> Option<Report> {
         let Disk { dir, max_disk, min_free, volumes, .. } = &*self.disk;
-        let stored = volumes.lock().measure(&*self.store, &self.members.snapshot(), DATA);
+        let stored = volumes.lock().measure(&*self.store, DATA);
         let used = self.shared.disk_usage.measure(dir);
         let FreeSpace { free, required } = FreeSpace::of(dir, self.retention.rules().free_disk)?;
         let on_disk = free.saturating_sub(required.max(*min_free));

@@ -1,18 +1,12 @@
 //! Stops waiting for bodies that expired before this node could fetch them.
-//!
-//! Retention leaves a missing body alone if a keep rule or a hold might protect it, until its author's mark arrives. That
-//! may take hours, and a removed or restricted author writes none. The node gives up a body that is past its age and that
-//! no member holds. If it may have been protected, a member must have deleted it by a rule; otherwise it counts as lost.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use vigil_model::ranges::{self, Ranges};
-use vigil_model::{BlockRef, Class, LogId};
-use vigil_node::{BodyRanges, RetireWhy};
+use vigil_model::{Class, LogId, NodeId};
+use vigil_node::BodyRanges;
 
-use super::{PlacementService, with_events};
-use crate::base::clock;
+use super::PlacementService;
 use crate::base::clock::Instant;
 use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Worker};
@@ -22,8 +16,6 @@ use crate::base::writing::message::CoreMessage;
 pub(super) const CHECK_EVERY: Duration = Duration::from_secs(3);
 /// For how long headers in which nothing had expired are not read again. Lost bodies stay missing for long.
 const READ_AGAIN_AFTER: Duration = Duration::from_secs(5 * 60);
-/// Headers of one class of a log that a round reads.
-const HEADERS_MAX: usize = 64 * 1024;
 
 pub(super) struct ExpiredBodies {
     service: PlacementService,
@@ -47,10 +39,7 @@ impl Worker for ExpiredBodies {
         }
         for bodies in awaited {
             let unheld = match self.service.unheld(&bodies).await {
-                Ok(unheld) if self.service.may_be_protected(&bodies) => {
-                    BodyRanges { seqs: ranges::subtract(&unheld.seqs, &unheld.unexplained), ..bodies }
-                }
-                Ok(unheld) => BodyRanges { seqs: unheld.seqs, ..bodies },
+                Ok(unheld) => self.service.ask(|replica| replica.hopeless(bodies.log, bodies.class, &unheld)),
                 Err(why) => {
                     tracing::debug!(log = %bodies.log, %why, "cannot tell yet whether missing bodies have expired");
                     continue;
@@ -71,71 +60,24 @@ impl Worker for ExpiredBodies {
 }
 
 impl PlacementService {
-    /// Returns the missing bodies of other members that this node fetches, and that have an age.
+    /// Returns the missing bodies that this node fetches, and that have an age.
     fn awaited_bodies(&self) -> Vec<BodyRanges> {
         let me = self.members.me();
-        let control = self.members.snapshot();
-        // Its copies do not count, and it may not ask about all logs.
-        if !control.is_full(&me) {
-            return Vec::new();
-        }
         let placement = self.rows.snapshots.snapshot().placement.clone();
-        let mut awaited = Vec::new();
-        for head in self.store.log_heads().iter().filter(|head| head.log.node != me) {
-            let log = head.log;
-            let fetched = self.rows.interest.follows(&me, &log.node).without(placement.skipped(&me, &log.node));
-            for class in with_events().filter(|class| fetched.has(*class)) {
-                let missing = &head.missing[usize::from(class.number())];
-                if missing.is_empty() || control.ageing_policy(&log.node, class).is_none() {
-                    continue;
-                }
-                let seqs = ranges::subtract(missing, &control.archived(&log, class));
-                if !seqs.is_empty() {
-                    awaited.push(BodyRanges { log, class, seqs });
-                }
-            }
-        }
-        awaited
-    }
-
-    fn may_be_protected(&self, bodies: &BodyRanges) -> bool {
-        let control = self.members.snapshot();
-        let policy = control.ageing_policy(&bodies.log.node, bodies.class);
-        policy.is_none_or(|policy| control.may_protect(policy, bodies.class))
+        let fetched = |author: &NodeId| self.rows.interest.follows(&me, author).without(placement.skipped(&me, author));
+        self.ask(|replica| replica.awaited(fetched))
     }
 
     /// Gives up those of the bodies that are past their age, and returns whether there were any. It may block.
     fn give_up_expired(&self, unheld: &BodyRanges) -> bool {
-        let seqs = self.past_their_age(unheld);
+        let seqs = self.ask(|replica| replica.past_their_age(unheld));
         if seqs.is_empty() {
             return false;
         }
         let BodyRanges { log, class, .. } = *unheld;
         tracing::debug!(%log, %class, ranges = seqs.len(), "giving up bodies that have expired everywhere");
-        self.send(CoreMessage::Retire { why: RetireWhy::Age, log, class, seqs, holds: None });
+        let why = self.ask(|replica| replica.why_given_up(&log));
+        self.send(CoreMessage::Retire { why, log, class, seqs, holds: None });
         true
-    }
-
-    /// Returns the seqs of those bodies that are past their age, by their headers.
-    fn past_their_age(&self, BodyRanges { log, class, seqs }: &BodyRanges) -> Ranges {
-        let control = self.members.snapshot();
-        let policy = control.ageing_policy(&log.node, *class);
-        let (Some(policy), Some(number)) = (policy, self.store.log_number(log)) else { return Vec::new() };
-        let now = clock::now();
-        let mut expired: Ranges = Vec::new();
-        for seq in ranges::subtract(seqs, &self.store.pruned(number).ranges()).into_iter().flatten().take(HEADERS_MAX) {
-            let Ok(Some(signed)) = self.store.header(BlockRef { log: number, seq }) else { continue };
-            let continues_range = expired.last().is_some_and(|last| last.end == seq);
-            let goes = match signed.header.body(*class) {
-                Some(body) => policy.has_expired(*class, body.last.min(signed.header.sealed.time()), now),
-                None => continues_range,
-            };
-            match expired.last_mut() {
-                Some(last) if goes && continues_range => last.end = seq + 1,
-                _ if goes => expired.push(seq..seq + 1),
-                _ => {}
-            }
-        }
-        expired
     }
 }

@@ -1,11 +1,10 @@
 //! The placement subsystem: chooses the bodies to hand over, watches the copies, and serves API requests.
 //!
-//! The state machine decides who holds what, and drops nothing unconfirmed (`node/src/placement/`). This module adds
-//! what needs the store: the age and size of bodies, and the numberings of metrics. It also asks the members about their
-//! disks, and about the bodies that this node lacks.
+//! The state machine decides who holds what, and drops nothing unconfirmed (`node/src/placement/`). [`vigil_fate`] chooses
+//! the bodies. This module asks the members about their disks, and about the bodies that this node lacks.
 
 mod balancing;
-mod choice;
+mod doubts;
 mod expired;
 mod losses;
 mod recovered;
@@ -22,17 +21,17 @@ use vigil_backend::{
 };
 use vigil_crdt::control::PlacementRule;
 use vigil_crdt::{Dropped, LogStore};
+use vigil_fate::{HandoverChoice, Replica};
 use vigil_model::{Class, ClassSet};
 use vigil_node::{BodyRanges, Node};
 use vigil_respond::MemberProblem;
 
 use self::balancing::{Balancing, Disk};
-use self::choice::Choice;
+use self::doubts::Doubts;
 use self::expired::ExpiredBodies;
 use self::recovered::RecoveredBodies;
 use self::report::{AuthorCopies, Reporter, Scope};
 use self::shortfalls::Shortfalls;
-pub(crate) use self::unheld::Unheld;
 use crate::base::calls::Calls;
 use crate::base::clock;
 use crate::base::clock::Instant;
@@ -56,11 +55,6 @@ const CHECK_EVERY: Duration = Duration::from_secs(3);
 
 /// The classes that can be placed.
 const DATA: ClassSet = ClassSet::ALL.without(ClassSet::ALWAYS);
-
-/// Returns the classes whose bodies can expire or be lost.
-fn with_events() -> impl Iterator<Item = Class> {
-    Class::ALL.into_iter().filter(|class| *class != Class::Control)
-}
 
 #[derive(Clone)]
 pub(crate) struct PlacementService {
@@ -116,7 +110,7 @@ impl PlacementService {
         let Some((surplus, excess)) = self.inspect(|node| (node.surplus(), node.excess_bytes())) else {
             return Next::After(PASS_EVERY);
         };
-        let choice = Choice::new(&*self.store, surplus, clock::now());
+        let choice = HandoverChoice::new(&*self.store, surplus, clock::now());
         let chosen = if self.limits_peers { choice.oldest(self.peer_age, excess) } else { choice.all() };
         for BodyRanges { log, class, seqs } in &chosen {
             tracing::debug!(%log, %class, ?seqs, "asking the keepers before dropping bodies");
@@ -139,6 +133,11 @@ impl PlacementService {
         }
         let view = self.inspect(move |node| report::View::of(node, scope))?;
         Some(self.reporter().copies(view))
+    }
+
+    /// Asks a question about this node's absent bodies. It may block.
+    fn ask<T>(&self, question: impl FnOnce(&Replica<'_>) -> T) -> T {
+        self.retention.gaps.ask(&*self.store, &self.members, question)
     }
 
     fn reporter(&self) -> Reporter<'_> {
@@ -179,6 +178,8 @@ impl Subsystem for PlacementService {
         tasks.worker(Plan::new("balancing").wake_on(tasks.control_changes()).long_rounds(), Balancing(self.clone()));
         let plan = Plan::new("expired-bodies").wake_on(tasks.log_changes()).wake_on(tasks.control_changes());
         tasks.worker(plan.debounce(expired::CHECK_EVERY), ExpiredBodies::new(self.clone()));
+        let plan = Plan::new("deleted-bodies").wake_on(tasks.log_changes()).wake_on(tasks.control_changes());
+        tasks.worker(plan.debounce(doubts::CHECK_EVERY).long_rounds(), Doubts::new(self.clone()));
         let plan = Plan::new("recovered-bodies").wake_on(tasks.log_changes()).wake_on(tasks.control_changes());
         tasks.worker(plan.debounce(CHECK_EVERY), RecoveredBodies(self.clone()));
         Ok(())

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
 use tokio::sync::watch;
+use vigil_fate::rules::DownsampleRule;
 use vigil_model::ranges::Ranges;
 use vigil_model::{LogId, Timestamp};
-use vigil_settings::retention_rules::DownsampleRule;
 
 use super::RetentionTracker;
 use crate::base::worker::Signal;

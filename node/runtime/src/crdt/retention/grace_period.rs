@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
+use vigil_fate::rules::Rules;
 use vigil_model::{Hash, Timestamp};
-use vigil_settings::retention_rules::Rules;
 
 /// The most recently seen rules, persisted across restarts.
 pub(super) struct GracePeriod {
@@ -69,7 +69,7 @@ mod tests {
     use vigil_model::Class;
 
     use super::*;
-    use vigil_settings::retention_rules::ClassRule;
+    use vigil_fate::rules::ClassRule;
 
     fn rules(days: u64) -> Rules {
         let rule = ClassRule { age: Some(Duration::from_secs(days * 86_400)), size: None };

@@ -1,30 +1,17 @@
 //! Finds expired events by the rules of `retention` and has the state machine drop them.
 //!
-//! It runs at startup, periodically, and when rules, holds or marks change. A block stays while a hold or a keep rule
-//! protects one of its events; the blocks around it go regardless.
-//!
-//! When bodies of its own logs expire by age, a node writes a retention mark, and all nodes delete them. `size` and
-//! `free_disk` affect only the local copy. Results list what was deleted as `dropped_here` while another member may still
-//! hold it ([`gaps`]).
+//! It runs at startup, periodically, and when rules, holds or marks change. [`vigil_fate`] makes the decisions.
 
-mod aged;
-mod bodies;
 mod clock_guard;
 mod downsampling;
-pub(crate) mod gaps;
+mod gaps;
 mod grace_period;
-mod guards;
-pub(crate) mod legal_holds;
-mod numberings;
-mod pass;
-mod plan;
+pub(crate) mod hold_filter;
 mod policy;
 mod report;
 pub(crate) mod service;
 mod stalls;
 mod status;
-mod survey;
-mod volumes;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -33,24 +20,19 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use crossbeam_channel::{RecvTimeoutError, Sender};
-use vigil_crdt::control::{Holds, Op, StoragePolicy};
+use vigil_crdt::control::{Control, Holds, Op, StoragePolicy};
 use vigil_crdt::{LogHead, LogStore};
+use vigil_fate::rules::{FreeDisk, Rules};
+use vigil_fate::{ClusterView, Decision, Floors, Guards, RetentionPass, Retirement};
 use vigil_gossip::Event;
 use vigil_model::{LogId, Timestamp};
-use vigil_node::{Node, RetireWhy};
+use vigil_node::{BodyRanges, Node, RetireWhy};
 use vigil_respond::MemberProblem;
-use vigil_settings::retention_rules::{FreeDisk, Rules};
 
-pub(crate) use self::bodies::{Bodies, BodyInfo, floor, listed};
 pub(crate) use self::clock_guard::{ClockGuard, ClockJump};
 use self::grace_period::GracePeriod;
-use self::guards::Guards;
-use self::legal_holds::hold_filter;
-pub(crate) use self::numberings::Numberings;
-use self::pass::{ClusterView, Limit, LogPlan, RetentionPass, data_classes};
 use self::stalls::{Stall, Stalls};
 pub(crate) use self::status::RetentionTracker;
-pub(crate) use self::volumes::Volumes;
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
@@ -60,6 +42,8 @@ use crate::base::shared::Shared;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 use crate::base::writing::message::CoreMessage;
+use crate::crdt::erased::search_filter;
+use crate::crdt::personal;
 
 /// Maximum interval between two passes.
 const INTERVAL_MAX: Duration = Duration::from_secs(15 * 60);
@@ -93,6 +77,8 @@ struct Memory {
     clock_guard: ClockGuard,
     grace_period: GracePeriod,
     stalls: Stalls,
+    /// See [`vigil_fate::Memory::note_guards`].
+    has_unnoted_guards: bool,
 }
 
 /// The disk's free bytes, and how many `retention.free_disk` requires.
@@ -108,6 +94,10 @@ impl FreeSpace {
         let bytes = |blocks: u64| blocks.saturating_mul(stat.f_frsize);
         let required = rule.map_or(0, |rule| rule.bytes_of(bytes(stat.f_blocks)));
         Some(FreeSpace { free: bytes(stat.f_bavail), required })
+    }
+
+    fn shortfall(&self) -> u64 {
+        self.required.saturating_sub(self.free)
     }
 }
 
@@ -142,6 +132,7 @@ impl RetentionWorker {
             clock_guard: ClockGuard::open(self.dir.join(RETENTION_CLOCK_FILE)),
             grace_period: GracePeriod::open(self.dir.join(RETENTION_RULES_FILE)),
             stalls: Stalls::default(),
+            has_unnoted_guards: false,
         };
         let retention = Arc::new(self);
         let plan = Plan::new("retention").wake_on(retention.tracker.changes()).long_rounds();
@@ -158,7 +149,7 @@ impl RetentionWorker {
         let stalls = self.run_pass(&rules, memory);
         let mut pause = pause(&rules);
         // Events may be waiting for the declaration, so one that was not written is repeated soon.
-        if stalls.iter().any(Stall::may_end_soon) || self.owes_quarantine_declaration() {
+        if stalls.iter().any(Stall::may_end_soon) || self.owes_quarantine_declaration() || memory.has_unnoted_guards {
             pause = pause.min(STALLED_INTERVAL);
         }
         tracing::debug!(took = ?begun.elapsed(), next_in = ?pause, "finished a retention pass");
@@ -183,9 +174,12 @@ impl RetentionWorker {
         let why_paused = memory.grace_period.why_paused(configured, now);
         let rules = if why_paused.is_some() { &configured.paused() } else { configured };
         self.declare_policy(&view, configured, rules);
+        memory.has_unnoted_guards = !self.tracker.gaps.remember(|known| known.note_guards(&*self.store, &view));
+        // A new guard makes more members possible holders, and their reports may settle that at once.
+        self.look_up_peer_floors();
 
         let heads = self.store.log_heads();
-        let has_work = !rules.is_empty() || view.control.marked().next().is_some() || !view.outlived.is_empty();
+        let has_work = view.has_work(rules);
         tracing::debug!(logs = heads.len(), has_work, paused = why_paused.is_some(), "began a retention pass");
         if has_work {
             let peer_time = heads.iter().filter(|head| head.log.node != view.me).map(sealed).max();
@@ -198,7 +192,7 @@ impl RetentionWorker {
         self.tracker.downsampling.begin_pass(rules.downsample, now);
         let replaced = self.tracker.downsampling.replaced.lock().clone();
 
-        let guards = Guards::new(rules, &view.control, &*self.store, now);
+        let guards = guards(rules, &view.control, &*self.store, now);
         let is_stopping = &|| self.shared.is_stopping();
         self.apply(&RetentionPass {
             store: &*self.store,
@@ -214,13 +208,13 @@ impl RetentionWorker {
 
     /// Tells the other members, and this node's queries, what this node keeps.
     fn declare_policy(&self, view: &ClusterView, configured: &Rules, in_force: &Rules) {
-        let mut policy = policy::of(configured, in_force, &self.fixed_policy, view.control.ever_placed());
+        let mut policy = vigil_fate::policy::of(configured, in_force, &self.fixed_policy, view.control.ever_placed());
         policy.may_quarantine = self.may_quarantine();
         if let Some(op) = view.control.declaration_due(&view.me, &policy) {
             tracing::debug!("declaring a new storage policy");
             self.write(op);
         }
-        *self.tracker.gaps.policy.write() = policy;
+        self.tracker.gaps.remember(|known| known.policy = policy);
     }
 
     /// A starting node does not know its plugins yet, and must not withdraw what it has declared.
@@ -248,67 +242,46 @@ impl RetentionWorker {
 
     /// Chooses the bodies to delete and hands them to the state machine.
     fn apply(&self, retention_pass: &RetentionPass<'_>) -> Vec<Stall> {
-        let mut survey = self.tracker.survey.lock();
-        let mut stalls = Vec::new();
-        let mut plans = Vec::new();
-        // Age, then size, then free disk: each takes into account what the earlier ones have chosen.
-        for class in retention_pass.classes().iter() {
-            let mut of_class = retention_pass.expire(class, &mut survey);
-            let excess = retention_pass.limit_size(class, &mut of_class);
-            if excess > 0 {
-                tracing::debug!(%class, excess_bytes = excess, "a class exceeds its size by bodies that must stay");
-                stalls.push(Stall::TooLarge { class, excess });
-            }
-            plans.extend(of_class);
-        }
-        stalls.extend(self.free_space(retention_pass, &mut plans));
-        if stalls.iter().any(Stall::may_end_soon) {
+        let control = &retention_pass.view.control;
+        let space = retention_pass.rules.free_disk.and_then(|rule| FreeSpace::of(&self.dir, Some(rule)));
+        let shortage = space.filter(|space| space.shortfall() > 0);
+        let shortfall = shortage.as_ref().map_or(0, FreeSpace::shortfall);
+        let decision = retention_pass.decide(&mut self.tracker.survey.lock(), shortfall);
+        self.tracker.gaps.remember(|known| {
+            decision.given_up.iter().for_each(|bodies| known.note_unread(&*self.store, control, bodies));
+        });
+
+        let too_large = decision.too_large.iter().map(|&(class, excess)| Stall::TooLarge { class, excess });
+        let mut stalls: Vec<Stall> = too_large.collect();
+        stalls.extend(shortage.and_then(|space| self.report_shortage(&space, &decision)));
+        if !stalls.is_empty() {
             self.ask_for_copies(retention_pass.view);
         }
         if self.tracker.take_retry() {
             retention_pass.heads.iter().for_each(|head| self.propose_again(head));
         }
-        *self.tracker.kept_too_long.lock() = report::kept_too_long(&plans);
-        for plan in plans {
-            stalls.extend(self.propose_plan(&plan, retention_pass.view.control.holds()));
-            survey.close(plan.log);
-        }
+        *self.tracker.kept_too_long.lock() = report::kept_too_long(decision.kept_with_others);
+        let overdue = |&(log, class, first_seq)| Stall::NotDeleted { log, class, first_seq };
+        stalls.extend(decision.first_due.iter().map(overdue));
+        decision.retirements.into_iter().for_each(|retirement| self.propose(retirement, control.holds()));
         stalls
     }
 
-    /// Returns a stall that counts if the same bodies are still there in later passes.
-    fn propose_plan(&self, plan: &LogPlan<'_>, holds: &Holds) -> Option<Stall> {
-        let log = plan.log.head.log;
-        let class = plan.log.class;
-        let tracker = &self.tracker;
-        let selections = [
-            (RetireWhy::Age, &plan.expired, &tracker.retired),
-            (RetireWhy::Size, &plan.oversize, &tracker.retired),
-            (RetireWhy::FreeDisk, &plan.early, &tracker.cleanups),
-        ];
-        // Not for their age, which would have the other members delete them without asking their own rules.
-        let outlived = plan.outlived.iter().map(|selection| (RetireWhy::Size, selection, &tracker.retired));
-        for (why, selection, counter) in selections.into_iter().chain(outlived) {
-            if selection.seqs.is_empty() {
-                continue;
-            }
-            tracing::debug!(
-                %log,
-                %class,
-                ?why,
-                first_seq = selection.first_seq,
-                ranges = selection.seqs.len(),
-                events = selection.amount.records,
-                bytes = selection.amount.bytes,
-                "chose bodies for deletion"
-            );
-            counter.fetch_add(1, Ordering::Relaxed);
-            // The holds go along, so that the choice is discarded if they have changed since.
-            let seqs = selection.seqs.clone();
-            self.send(CoreMessage::Retire { why, log, class, seqs, holds: Some(holds.clone()) });
-        }
-        let first_seq = plan.expired.first_seq.or(plan.oversize.first_seq)?;
-        Some(Stall::NotDeleted { log, class, first_seq })
+    fn propose(&self, retirement: Retirement, holds: &Holds) {
+        let Retirement { why, bodies: BodyRanges { log, class, seqs }, amount } = retirement;
+        tracing::debug!(
+            %log,
+            %class,
+            ?why,
+            ranges = seqs.len(),
+            events = amount.records,
+            bytes = amount.bytes,
+            "chose bodies for deletion"
+        );
+        let counter = if why == RetireWhy::FreeDisk { &self.tracker.cleanups } else { &self.tracker.retired };
+        counter.fetch_add(1, Ordering::Relaxed);
+        // The holds go along, so that the choice is discarded if they have changed since.
+        self.send(CoreMessage::Retire { why, log, class, seqs, holds: Some(holds.clone()) });
     }
 
     /// Repeats earlier deletions, because the state machine may not have learned of one that seemed to fail.
@@ -319,18 +292,10 @@ impl RetentionWorker {
         }
     }
 
-    /// Chooses the oldest data for early deletion while free disk space is below the minimum.
-    fn free_space<'a>(&self, retention_pass: &RetentionPass<'a>, plans: &mut [LogPlan<'a>]) -> Option<Stall> {
-        let rule = retention_pass.rules.free_disk?;
-        let FreeSpace { free, required } = FreeSpace::of(&self.dir, Some(rule))?;
-        if free >= required {
-            return None;
-        }
-        let shortfall = required - free;
-        let classes = data_classes(retention_pass.rules);
-        let data = plans.iter_mut().filter(|plan| classes.has(plan.log.class));
-        let unfreed = retention_pass.evict(data.collect(), shortfall, Limit::FreeDisk);
-        let has_freed = unfreed < shortfall;
+    /// Says what a pass has done about too little free disk space.
+    fn report_shortage(&self, space: &FreeSpace, decision: &Decision) -> Option<Stall> {
+        let FreeSpace { free, required } = space;
+        let has_freed = decision.unfreed < space.shortfall();
         let done = match has_freed {
             true => "the oldest data was deleted early",
             false => {
@@ -338,7 +303,7 @@ impl RetentionWorker {
                  yet, or no data is left"
             }
         };
-        let now = retention_pass.guards.now();
+        let now = clock::now();
         let message =
             format!("{now}: {free} bytes of the disk were free, retention.free_disk keeps {required}; {done}");
         // The other case recurs in every pass, and is reported once, as a stall.
@@ -361,12 +326,12 @@ impl RetentionWorker {
 
     fn look_up_peer_floors(&self) {
         let gaps = &self.tracker.gaps;
-        let holders = gaps.possible_holders(&*self.store, &self.members, clock::now());
+        let holders = gaps.ask(&*self.store, &self.members, |replica| replica.possible_holders());
         let floors = match holders.is_empty() {
             true => None,
-            false => inspect(&self.core, &self.shared, move |node| holders.dropped_by_all(node)),
+            false => inspect(&self.core, &self.shared, move |node| Floors::look_up(node, &holders)),
         };
-        *gaps.dropped_by_all.write() = floors.unwrap_or_default();
+        gaps.remember(|known| known.floors = floors.unwrap_or_default());
     }
 
     /// Writes a control record. One that fails is due again in the next pass.
@@ -378,6 +343,18 @@ impl RetentionWorker {
         // If the core thread is gone, the process is exiting.
         let _ = self.core.send(message);
     }
+}
+
+/// Returns the guards of the holds and keep rules, and of the audit events whose encrypted data is still in use.
+fn guards(rules: &Rules, control: &Control, store: &dyn LogStore, now: Timestamp) -> Guards {
+    let mut guards = Guards::new(rules, &hold_filter::in_force(control.holds(), store), now);
+    if personal::is_in_use(control) {
+        guards.protect_audit_field("user accounts", personal::CIPHERTEXT);
+    }
+    if search_filter::is_any_open(control) {
+        guards.protect_audit_field("unfinished erasures", search_filter::FIELDS.ciphertext);
+    }
+    guards
 }
 
 /// Returns what a pass under these rules needs from the state machine; `None` if the node is stopping.

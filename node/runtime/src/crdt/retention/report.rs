@@ -1,20 +1,14 @@
 //! Builds the retention report: what is stored since when, what expires when, and what is protected.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use vigil_backend::{ClassRetention, DownsampleStatus, Expiring, KeepStatus, Protected, RetentionStatus};
 use vigil_crdt::LogStore;
+use vigil_fate::rules::{FreeDisk, Rules};
+use vigil_fate::{Amount, ClusterView, Protector, RetentionPass, Survey};
 use vigil_model::units::{events_text, size_text};
 use vigil_model::{Class, Timestamp};
-use vigil_settings::retention_rules::{FreeDisk, Rules};
 
-use super::guards::Guards;
-use super::pass::{ClusterView, LogPlan, RetentionPass};
-use super::plan::{self, Cutoff, GuardCheck};
+use super::guards;
 use super::status::RetentionTracker;
-use super::survey::{Amount, Survey};
-
-const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
 impl RetentionTracker {
     /// Builds the report for the current rules and holds. Reads headers.
@@ -33,7 +27,7 @@ impl RetentionTracker {
         now: Timestamp,
     ) -> RetentionStatus {
         let heads = store.log_heads();
-        let guards = Guards::new(rules, &view.control, store, now);
+        let guards = guards(rules, &view.control, store, now);
         let retention_pass = RetentionPass {
             store,
             rules,
@@ -50,7 +44,7 @@ impl RetentionTracker {
             age_s: rule.age.as_secs(),
         });
         RetentionStatus {
-            classes: Class::ALL.into_iter().map(|class| retention_pass.report(class, survey)).collect(),
+            classes: Class::ALL.into_iter().map(|class| class_report(&retention_pass, class, survey)).collect(),
             keep: keep.collect(),
             downsample: rules
                 .downsample
@@ -61,79 +55,29 @@ impl RetentionTracker {
     }
 }
 
-impl RetentionPass<'_> {
-    fn report(&self, class: Class, survey: &mut Survey) -> ClassRetention {
-        let rule = self.rule(class);
-        let mut plans = self.expire(class, survey);
-        self.limit_size(class, &mut plans);
-        let mut next = Amount::default();
-        let mut held = Amount::default();
-        let mut held_from = Timestamp::MAX;
-        for plan in &mut plans {
-            next.add(plan.expired.amount);
-            next.add(plan.oversize.amount);
-            let (total, first) = plan.log.total();
-            held.add(total);
-            held_from = held_from.min(first);
-        }
-        let retired = self
-            .heads
-            .iter()
-            .filter_map(|head| head.dropped.get(&class))
-            .filter(|it| it.retired > 0 || it.is_retired());
-        let report = ClassRetention {
-            class: class.to_string(),
-            age_s: rule.age.map(|age| age.as_secs()),
-            size: rule.size,
-            held_from: (held_from < Timestamp::MAX).then(|| held_from.to_string()),
-            records: held.records,
-            bytes: held.bytes,
-            retired: retired.map(|dropped| dropped.records).sum(),
-            next: expiring(next),
-            next_24h: expiring(self.forecast(class, &mut plans, 1).unwrap_or(next)),
-            next_7d: expiring(self.forecast(class, &mut plans, 7).unwrap_or(next)),
-            protected: protected(&plans),
-        };
-        plans.into_iter().for_each(|plan| survey.close(plan.log));
-        report
+fn class_report(retention_pass: &RetentionPass<'_>, class: Class, survey: &mut Survey) -> ClassRetention {
+    let rule = retention_pass.rules.classes.get(&class).copied().unwrap_or_default();
+    let outlook = retention_pass.outlook(class, survey);
+    let dropped = retention_pass.heads.iter().filter_map(|head| head.dropped.get(&class));
+    let retired = dropped.filter(|dropped| dropped.retired > 0 || dropped.is_retired());
+    let protected = |(by, Protector { logs, from, others })| Protected { by, logs, from: from.to_string(), others };
+    ClassRetention {
+        class: class.to_string(),
+        age_s: rule.age.map(|age| age.as_secs()),
+        size: rule.size,
+        held_from: outlook.stored_from.map(|time| time.to_string()),
+        records: outlook.stored.records,
+        bytes: outlook.stored.bytes,
+        retired: retired.map(|dropped| dropped.records).sum(),
+        next: expiring(outlook.due),
+        next_24h: expiring(outlook.due_in_a_day),
+        next_7d: expiring(outlook.due_in_a_week),
+        protected: outlook.protectors.into_iter().map(protected).collect(),
     }
-
-    /// Returns what will be gone in some days; `None` without an age rule.
-    fn forecast(&self, class: Class, plans: &mut [LogPlan<'_>], days: i64) -> Option<Amount> {
-        let cutoff = Cutoff::of(self.rule(class).age?, self.guards.now().plus_millis(days * DAY_MS));
-        let mut gone = Amount::default();
-        for plan in plans {
-            let going = vigil_model::ranges::union(&plan.expired.seqs, &plan.oversize.seqs);
-            gone.add(plan::expired(&mut plan.log, cutoff, &going, GuardCheck::KnownOnly, self.is_stopping).amount);
-        }
-        Some(gone)
-    }
-}
-
-/// Lists the guards that keep bodies which are due, each with its number of logs and their earliest event time.
-fn protected(plans: &[LogPlan<'_>]) -> Vec<Protected> {
-    let mut guards: BTreeMap<&str, (BTreeSet<usize>, Timestamp, u64)> = BTreeMap::new();
-    for (number, plan) in plans.iter().enumerate() {
-        for protection in plan.log.protections().filter(|protection| protection.was_read) {
-            let (logs, first, others) = guards.entry(&protection.by).or_insert((BTreeSet::new(), Timestamp::MAX, 0));
-            logs.insert(number);
-            *first = protection.first.min(*first);
-            *others += protection.others;
-        }
-    }
-    let row = |(by, (logs, first, others)): (&str, (BTreeSet<usize>, Timestamp, u64))| Protected {
-        by: by.to_owned(),
-        logs: logs.len() as u64,
-        from: first.to_string(),
-        others,
-    };
-    guards.into_iter().map(row).collect()
 }
 
 /// Returns a warning if keep rules retain events that they do not match. A hold does so too, but only until its release.
-pub(super) fn kept_too_long(plans: &[LogPlan<'_>]) -> Option<String> {
-    let protections = plans.iter().flat_map(|plan| plan.log.protections());
-    let others: u64 = protections.filter(|it| it.is_by_keep_rule).map(|it| it.others).sum();
+pub(super) fn kept_too_long(others: u64) -> Option<String> {
     (others > 0).then(|| {
         format!(
             "retention cannot delete {} in blocks that a `keep` rule protects for other events; see `vigil privacy \

@@ -9,12 +9,12 @@ use vigil_backend::{
 };
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Hold, Op, StoragePolicy};
+use vigil_fate::Survey;
+use vigil_fate::rules::Rules;
 use vigil_model::{HoldId, Timestamp};
 use vigil_respond::MemberProblem;
-use vigil_settings::retention_rules::Rules;
 
-use super::legal_holds::hold_filter;
-use super::survey::Survey;
+use super::hold_filter;
 use super::{RetentionTracker, RetentionWorker, cluster_view};
 use crate::base::clock;
 use crate::base::cluster::identity::random;

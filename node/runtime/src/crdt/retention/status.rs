@@ -7,13 +7,14 @@ use std::time::Duration;
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::watch;
 use vigil_backend::Metrics;
-use vigil_model::{Class, ClassSet, Timestamp};
-use vigil_settings::ColdStorageSettings;
-use vigil_settings::retention_rules::Rules;
+use vigil_fate::rules::Rules;
+use vigil_fate::{Lifetimes, Survey};
+use vigil_model::{ClassSet, Timestamp};
+use vigil_settings::Settings;
 
 use super::downsampling::DownsamplingState;
 use super::gaps::Gaps;
-use super::survey::Survey;
+use crate::base::data_dir::UNCHECKED_DELETIONS_FILE;
 use crate::base::worker::Signal;
 
 /// Shared between the retention worker, settings and status.
@@ -22,6 +23,8 @@ pub(crate) struct RetentionTracker {
     rules: RwLock<Arc<Rules>>,
     /// The classes that this node uploads to cold storage.
     pub(super) archived: ClassSet,
+    /// `archive.keep`
+    archive_keep: Option<Duration>,
     /// Raised when something changes that may affect what can be dropped.
     changed: Signal,
     /// A truncation failed or has an unknown outcome, so all must be proposed again.
@@ -45,15 +48,18 @@ pub(crate) struct RetentionTracker {
 }
 
 impl RetentionTracker {
-    pub(crate) fn new(cold_storage: &ColdStorageSettings) -> RetentionTracker {
-        let archived = if cold_storage.location.to.is_empty() { ClassSet::NONE } else { cold_storage.classes };
-        RetentionTracker { archived, ..RetentionTracker::default() }
+    pub(crate) fn new(settings: &Settings) -> RetentionTracker {
+        let cold_storage = &settings.cold_storage;
+        RetentionTracker {
+            archived: if cold_storage.location.to.is_empty() { ClassSet::NONE } else { cold_storage.classes },
+            archive_keep: cold_storage.keep,
+            gaps: Gaps::open(settings.data_dir.join(UNCHECKED_DELETIONS_FILE)),
+            ..RetentionTracker::default()
+        }
     }
 
-    /// Returns the age at which all events of a class have expired under the rules in force, kept ones included.
-    pub(crate) fn longest_age(&self, class: Class) -> Option<Duration> {
-        let age = Duration::from_millis(*self.gaps.policy.read().max_age_ms.get(&class)?);
-        Some(self.rules().keep.iter().map(|rule| rule.age).fold(age, Duration::max))
+    pub(crate) fn lifetimes(&self) -> Lifetimes {
+        Lifetimes { rules: self.rules(), policy: self.gaps.policy(), archive_keep: self.archive_keep }
     }
 
     /// Returns the warning of an early deletion within the last day. A disk that is still low is a problem of its own.
@@ -64,7 +70,7 @@ impl RetentionTracker {
 
     /// Whether this node drops its own bodies once other members hold them.
     pub(crate) fn relies_on_copies(&self) -> bool {
-        self.gaps.policy.read().relies_on_copies
+        self.gaps.policy().relies_on_copies
     }
 
     /// Returns the current rules.

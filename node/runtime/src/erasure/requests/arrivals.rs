@@ -1,11 +1,11 @@
 //! Tells which bodies of metrics may share a numbering with those that a search is about, without reading any.
 
+use vigil_fate::NUMBERING_TIME_MAX;
 use vigil_index::SourceError;
 use vigil_model::{BlockRef, Timestamp};
 use vigil_query::{Filter, TimeRange};
 
 use crate::base::error::source_error;
-use crate::base::limits::NUMBERING_TIME_MAX;
 use crate::index::search::snapshot::Snapshot;
 use crate::index::search::source::Source;
 

@@ -46,7 +46,7 @@ use crate::base::wait::Attempts;
 use crate::base::writing::admin::Admin;
 use crate::crdt::erased::mask::ErasureMask;
 use crate::crdt::erased::search_filter::{self, SearchFilter};
-use crate::crdt::retention::legal_holds::LegalHolds;
+use crate::crdt::retention::hold_filter;
 use crate::crdt::signed_bodies::ColdReads;
 use crate::export::lake::Lake;
 use crate::index::search::queries::Queries;
@@ -107,7 +107,7 @@ impl Privacy {
     /// Returns how many of these events are under a legal hold. Events that are neither here, nor on a member that can
     /// be reached, nor in readable cold storage do not count.
     pub(crate) fn held(&self, ids: &[EventId]) -> Result<u64, QueryFailure> {
-        let legal_holds = LegalHolds::read(self.members.snapshot().holds(), &*self.queries.store);
+        let legal_holds = hold_filter::legal_holds(self.members.snapshot().holds(), &*self.queries.store);
         if legal_holds.is_empty() {
             return Ok(0);
         }

@@ -10,6 +10,7 @@ use std::time::Duration;
 use tracing::Instrument;
 use vigil_backend::{ClusterFailure, Coverage, FailureKind, LateOrder, fail};
 use vigil_crdt::control::{Control, CoverageStep, Extent, Op, Search};
+use vigil_fate::{NUMBERING_TIME_MAX, has_deleted};
 use vigil_model::{Backoff, BlockRef, Class, ClassSet, EventId, NodeId, RequestId, Timestamp};
 use vigil_query::{Permission, Query, TimeRange};
 
@@ -19,13 +20,12 @@ use super::verdict::{FinishedSearch, Verdict};
 use super::{Privacy, orphans, tables};
 use crate::base::clock;
 use crate::base::clock::Instant;
-use crate::base::limits::{DOWNSAMPLED_PERIOD_MAX, NUMBERING_TIME_MAX};
+use crate::base::limits::DOWNSAMPLED_PERIOD_MAX;
 use crate::base::subsystem::Tasks;
 use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Plan, Worker};
 use crate::crdt::cold_storage::ColdMatches;
 use crate::crdt::erased::search_filter::{self, EncryptedFilter, SearchFilter};
-use crate::crdt::retention::gaps;
 use crate::index::search::late_blocks::HiddenBlocks;
 
 /// How often to look for searches that are due.
@@ -143,7 +143,7 @@ impl Privacy {
         let lacks_stored = |class: Class| heads.iter().any(|it| !it.missing[usize::from(class.number())].is_empty());
         // Members get the filter for late events only through a search.
         let is_incomplete = |class: Class| lacks_stored(class) || self.queries.remote.lacks_new_bodies(class);
-        has_peers && classes.iter().any(|class| is_incomplete(class) || gaps::has_deleted(store, control, class, time))
+        has_peers && classes.iter().any(|class| is_incomplete(class) || has_deleted(store, control, class, time))
     }
 
     /// Refuses a subquery where it cannot work: cold storage is searched one event at a time, and under a placement

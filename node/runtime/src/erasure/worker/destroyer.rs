@@ -7,6 +7,7 @@ use std::time::Instant;
 use crossbeam_channel::{Receiver, Sender};
 use vigil_crdt::StoreError;
 use vigil_crdt::control::{Holds, Target};
+use vigil_fate::LegalHolds;
 use vigil_index_tantivy::PartitionName;
 use vigil_model::{BlockRef, Class, LogId, RequestId, Timestamp};
 use vigil_node::{Destroyed, Node, WriteFailure};
@@ -16,7 +17,7 @@ use crate::base::cluster::members::Members;
 use crate::base::error::write_failure;
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::erased::mask::BodyEvents;
-use crate::crdt::retention::legal_holds::LegalHolds;
+use crate::crdt::retention::hold_filter;
 
 /// See [`vigil_node::Effect::Erase`].
 pub(crate) struct EraseJob {
@@ -90,7 +91,7 @@ impl Destroyer {
     }
 
     fn hide(&self, known: &Known) {
-        let legal_holds = LegalHolds::read(&known.holds, &*self.erasing.store);
+        let legal_holds = hold_filter::legal_holds(&known.holds, &*self.erasing.store);
         for id in &known.requests {
             let Some(request) = known.erasures.request(id) else { continue };
             let events: Vec<BodyEvents> = request
@@ -179,7 +180,7 @@ impl Destroyer {
 
     /// Looks up the bodies of a job, without those that are not stored here.
     fn find_targets(&self, job: &EraseJob, holds: &Holds) -> Result<Vec<Found>, WriteFailure> {
-        let legal_holds = LegalHolds::read(holds, &*self.erasing.store);
+        let legal_holds = hold_filter::legal_holds(holds, &*self.erasing.store);
         let mut found = Vec::new();
         for Target { log, seq, class, offsets } in &job.targets {
             let body = self.erasing.find(log, *seq, *class, offsets, &legal_holds);

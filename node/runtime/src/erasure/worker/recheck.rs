@@ -19,7 +19,7 @@ use crate::base::data_dir::CHECKED_RECEIPTS_FILE;
 use crate::base::shared::Shared;
 use crate::base::worker::{BlockingWorker, Next, Outcome};
 use crate::base::writing::message::CoreMessage;
-use crate::crdt::retention::legal_holds::LegalHolds;
+use crate::crdt::retention::hold_filter;
 
 /// The receipt check of a starting node.
 pub(crate) struct Recheck {
@@ -103,7 +103,7 @@ impl Recheck {
     /// Returns how many events of a request are in the log although its receipt says otherwise. Hides those under no
     /// legal hold.
     fn left(&self, request: &Request, receipt: &Receipt) -> Result<u64, StoreError> {
-        let legal_holds = LegalHolds::read(&self.holds, &*self.erasing.store);
+        let legal_holds = hold_filter::legal_holds(&self.holds, &*self.erasing.store);
         let mut free = Vec::new();
         let mut count = 0;
         for (log, seq, class, offsets) in request.bodies() {

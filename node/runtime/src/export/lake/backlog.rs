@@ -6,8 +6,9 @@ use std::sync::atomic::Ordering;
 
 use vigil_backend::LakeGap;
 use vigil_crdt::LogHead;
+use vigil_fate::Ageing;
 use vigil_model::ranges::{self, Ranges};
-use vigil_model::{BlockRef, Class, LogId, NodeId};
+use vigil_model::{BlockRef, Class, LogId, NodeId, SignedHeader};
 use vigil_node::Node;
 
 use super::Lake;
@@ -64,19 +65,15 @@ impl Lake {
         let overdue = now.minus(self.settings.interval * GAP_INTERVALS);
         let mut blocks: BTreeMap<NodeId, u64> = BTreeMap::new();
         for head in self.store.log_heads() {
-            // An author marks expired blocks only now and then, and a removed or restricted one never does.
-            let policy = control.ageing_policy(&head.log.node, class);
-            let may_be_protected = policy.is_some_and(|policy| control.may_protect(policy, class));
+            let ageing = Ageing::of(&control, &head.log.node, class, now);
             let dropped = head.dropped_seqs(class);
-            let has_expired = |seq, aged_from| {
-                let is_past_age = policy.is_some_and(|policy| policy.has_expired(class, aged_from, now));
-                is_past_age && (!may_be_protected || ranges::containing(&dropped, seq).is_some())
-            };
             let may_have_old_events = |seq| match self.store.header(BlockRef { log: head.number, seq }) {
-                Ok(Some(signed)) => {
-                    let sealed = signed.header.sealed.time();
-                    let body = signed.header.body(class);
-                    sealed < overdue && body.is_some_and(|body| !has_expired(seq, body.last.min(sealed)))
+                Ok(Some(SignedHeader { header, .. })) => {
+                    let has_expired = match ranges::containing(&dropped, seq) {
+                        Some(_) => ageing.is_past_age(&header),
+                        None => ageing.has_expired(&header),
+                    };
+                    header.sealed.time() < overdue && header.body(class).is_some() && !has_expired
                 }
                 Ok(None) | Err(_) => true,
             };

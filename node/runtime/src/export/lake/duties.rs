@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use vigil_crdt::Dropped;
 use vigil_crdt::control::Control;
+use vigil_fate::LegalHolds;
 use vigil_lake::{Contents, Row};
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, ClassSet, Hash, LogId, RequestId, Timestamp};
@@ -12,7 +13,7 @@ use vigil_model::{Class, ClassSet, Hash, LogId, RequestId, Timestamp};
 use super::Lake;
 use super::error::LakeError;
 use crate::base::clock;
-use crate::crdt::retention::legal_holds::LegalHolds;
+use crate::crdt::retention::hold_filter;
 
 /// The erasures, expiries and legal holds of a class at one moment.
 pub(super) struct Duties {
@@ -87,7 +88,7 @@ impl Lake {
             expired,
             orphaned: unannounced.filter_map(|mut head| Some((head.log, head.dropped.remove(&class)?))).collect(),
             orphans_before: self.outlived_before(class).unwrap_or(Timestamp::MIN),
-            legal_holds: LegalHolds::read(control.holds(), &*self.store),
+            legal_holds: hold_filter::legal_holds(control.holds(), &*self.store),
             control,
         })
     }

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use vigil_backend::{ClusterFailure, Departure, FailureKind, Handover, fail};
 use vigil_crdt::Dropped;
 use vigil_crdt::control::{Control, Op};
+use vigil_fate::Ageing;
 use vigil_gossip::{Event, Lag};
 use vigil_model::units::events_text;
 use vigil_model::{BlockRef, Class, LogId, NodeId, Timestamp, ranges};
@@ -211,22 +212,19 @@ impl Membership {
     fn count_unexpired(&self, log: &LogId, class: Class, seqs: Range<u64>) -> u64 {
         let Some(head) = self.store.log_head(log) else { return 0 };
         let control = self.members.snapshot();
-        let policy = control.ageing_policy(&log.node, class);
-        let may_be_protected = policy.is_some_and(|policy| control.may_protect(policy, class));
+        let ageing = Ageing::of(&control, &log.node, class, clock::now());
         // The keep rules and holds were asked about these.
         let has_all_rules = !control.others_keep_more_than(&self.members.me());
         let retired = head.dropped.get(&class).filter(|_| has_all_rules).map_or_else(Vec::new, Dropped::by_rule);
-        let now = clock::now();
         let count = |seq: u64| {
             let is_retired = ranges::containing(&retired, seq).is_some();
             let Ok(Some(signed)) = self.store.header(BlockRef { log: head.number, seq }) else {
                 // An unreadable or pruned header must not pass for an empty one.
-                return u64::from(!is_retired || policy.is_none());
+                return u64::from(!is_retired || !ageing.has_rule());
             };
             let Some(body) = signed.header.body(class) else { return 0 };
-            let aged_from = body.last.min(signed.header.sealed.time());
-            let is_past_age = policy.is_some_and(|policy| policy.has_expired(class, aged_from, now));
-            if is_past_age && (is_retired || !may_be_protected) { 0 } else { u64::from(body.count) }
+            let has_expired = ageing.has_expired(&signed.header) || (is_retired && ageing.is_past_age(&signed.header));
+            if has_expired { 0 } else { u64::from(body.count) }
         };
         ranges::subtract(&[seqs], &self.store.pruned(head.number).waived()).into_iter().flatten().map(count).sum()
     }

@@ -7,13 +7,13 @@ use tokio::sync::mpsc;
 use vigil_backend::run_blocking;
 use vigil_crdt::transfer::BlockFrame;
 use vigil_crdt::{LogStore, StoreError};
+use vigil_fate::DroppedBodies;
 use vigil_gossip::{End, Event, Link, Part, Pull, ServeId};
 use vigil_gossip_libp2p::{EncodedFrame, FrameEncoder, Outgoing, Serving};
 use vigil_model::{BlockRef, ClassSet, LogNumber};
 
 use super::framing::{Form, Framer};
 use crate::base::writing::message::{CoreMessage, send_to_core};
-use crate::crdt::dropped::DroppedBodies;
 use crate::crdt::wire;
 
 /// Number of frames read ahead of the network; each holds one block or group.

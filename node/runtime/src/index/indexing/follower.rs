@@ -14,6 +14,7 @@ use std::time::Duration;
 use crossbeam_channel::{RecvTimeoutError, Sender};
 use parking_lot::RwLock;
 use vigil_crdt::LogStore;
+use vigil_fate::DroppedBodies;
 use vigil_index_tantivy::{
     Body, IndexError, PartitionName, PartitionOptions, PartitionReader, PartitionSnapshot, Partitions, Retired, Verify,
 };
@@ -28,7 +29,6 @@ use crate::base::subsystem::Tasks;
 use crate::base::worker::{BlockingWorker, Next, Outcome, Plan, Signal};
 use crate::base::writing::memory_buffer::{BufferedBlock, MemoryBuffer};
 use crate::base::writing::message::CoreMessage;
-use crate::crdt::dropped::DroppedBodies;
 use crate::crdt::erased::marks::Marks;
 use crate::crdt::erased::purge_queue::{Purge, PurgeQueue};
 

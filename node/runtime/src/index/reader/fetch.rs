@@ -16,7 +16,6 @@ use super::reading::{Body, Reading, Want};
 use super::{LogReader, signed_call};
 use crate::base::calls::CallError;
 use crate::base::error::source_error;
-use crate::crdt::retention::gaps::Fate;
 use crate::crdt::signed_bodies::{BlockId, ColdReads};
 use crate::index::remote::{Gathered, Inventory, Lacking, Share};
 use crate::index::search::records_call::{self, Wanted};
@@ -69,12 +68,8 @@ impl LogReader {
     pub(crate) fn whereabouts(&self, class: Class) -> Result<Whereabouts, StoreError> {
         let inventory = self.remote.inventory(class, None)?;
         let lacking = self.remote.lacking(&inventory, &TimeRange::ALL);
-        let control = self.members.snapshot();
         let fates = self.retention.gaps.fates(&*self.store, &self.members, class, &TimeRange::ALL);
-        let by_own_rules = fates.into_iter().filter(|(_, _, fate)| *fate == Fate::Irrelevant);
-        let by_own_rules = by_own_rules.map(|(log, seqs, _)| (log, seqs));
-        let by_authors = inventory.absent.iter().map(|(log, _)| (*log, control.expired(log, class)));
-        let expired = by_own_rules.chain(by_authors).collect();
+        let expired = fates.needless().collect();
         Ok(Whereabouts { inventory, lacking, expired })
     }
 }

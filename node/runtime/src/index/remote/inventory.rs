@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use vigil_crdt::{LogExtent, LogStore, StoreError};
+use vigil_fate::{Fate, Fates};
 use vigil_model::{BlockRef, Class, LogId, NodeId};
 use vigil_query::TimeRange;
 
 use super::{Remote, Share};
 use crate::base::follower::LogFollower;
-use crate::crdt::retention::gaps::Fate;
 
 /// The blocks that count for a query, and those of them whose body of one class is not here.
 ///
@@ -103,7 +103,8 @@ impl Remote {
     pub(crate) fn lacking(&self, inventory: &Inventory, time: &TimeRange) -> Lacking {
         let control = self.members.snapshot();
         let class = inventory.class;
-        let pointless = self.deleted(class, time, |fate| fate != Fate::Elsewhere);
+        let fates = self.fates(class, time);
+        let pointless: Share = fates.needless().chain(fates.with(&[Fate::Lost])).collect();
         // No member fetches what follows a fork or the removal of the author.
         let end = |log: &LogId| control.expected_bound(&self.members.me(), log, inventory.counted(log).end);
         let absent = inventory.absent.without(&pointless).clipped(|log| 0..end(log).unwrap_or(u64::MAX));
@@ -131,13 +132,12 @@ impl Remote {
     /// Returns the asked blocks for which this node can answer: those that it holds, and those that it has deleted and
     /// would not report as missing in its own results.
     pub(crate) fn coverable(&self, inventory: &Inventory, asked: &Share, time: &TimeRange) -> Share {
-        let irrelevant = self.deleted(inventory.class, time, |fate| fate == Fate::Irrelevant);
-        asked.clipped(|log| inventory.counted(log)).without(&inventory.absent.without(&irrelevant))
+        let needless: Share = self.fates(inventory.class, time).needless().collect();
+        asked.clipped(|log| inventory.counted(log)).without(&inventory.absent.without(&needless))
     }
 
-    fn deleted(&self, class: Class, time: &TimeRange, is_wanted: impl Fn(Fate) -> bool) -> Share {
-        let fates = self.retention.gaps.fates(&*self.store, &self.members, class, time);
-        fates.into_iter().filter(|(_, _, fate)| is_wanted(*fate)).map(|(log, seqs, _)| (log, seqs)).collect()
+    fn fates(&self, class: Class, time: &TimeRange) -> Fates {
+        self.retention.gaps.fates(&*self.store, &self.members, class, time)
     }
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use vigil_backend::TailBatch;
 use vigil_columns::{BodyColumns, BodyData};
 use vigil_crdt::{BlockEntry, LogStore};
+use vigil_fate::DroppedBodies;
 use vigil_index::{BodySource, SourceError};
 use vigil_model::{BlockRef, BodyRef, EventId, LogId, LogNumber, Record, Records};
 use vigil_node::HiddenEvents;
@@ -14,7 +15,6 @@ use crate::base::error::source_error;
 use crate::base::follower::LogFollower;
 use crate::base::writing::memory_buffer::{BufferSnapshot, BufferedBlock, BufferedBody};
 use crate::crdt::cold_storage::FetchedData;
-use crate::crdt::dropped::DroppedBodies;
 use crate::crdt::erased::mask::masked;
 
 /// Number of local sequence entries read per batch. It is small, because the caller may have enough after one block.

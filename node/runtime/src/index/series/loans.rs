@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use vigil_fate::NUMBERING_TIME_MAX;
 use vigil_index::Supervisor;
 use vigil_metrics::index::loan::{AskedLog, Lender, LentItem, Loan, LoanRequest};
 use vigil_metrics::index::{DecodedBody, IndexReader, SharedIndex, TooLarge};
@@ -15,7 +16,7 @@ use vigil_query::TimeRange;
 
 use super::SeriesStore;
 use crate::base::calls::{CallRefusal, Kind};
-use crate::base::limits::{NUMBERING_TIME_MAX, REMOTE_RESULT_BYTES_MAX};
+use crate::base::limits::REMOTE_RESULT_BYTES_MAX;
 use crate::index::remote::{Answered, Asked, Elsewhere, Share, failed};
 use crate::index::search::queries::Queries;
 

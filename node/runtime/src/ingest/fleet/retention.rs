@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use vigil_fate::rules::{KeepRule, Rules};
 use vigil_fleet::{Fleet, Links, Member, Target};
 use vigil_model::NodeId;
 use vigil_settings::fleet::{FleetSettings, common_retention, deletes_no_more, retention};
-use vigil_settings::retention_rules::{KeepRule, Rules};
 
 use super::Versions;
 

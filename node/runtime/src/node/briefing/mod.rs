@@ -29,7 +29,7 @@ pub(crate) use self::held::{Briefing, Held};
 use crate::base::calls::Kind;
 use crate::base::error::RunError;
 use crate::base::subsystem::{Subsystem, Tasks};
-use crate::crdt::retention::legal_holds::hold_filter;
+use crate::crdt::retention::hold_filter;
 
 pub(crate) const KIND: Kind = "briefing/1";
 /// The shortest time between two calls of one member, since each takes some of the notifying worker's.

@@ -13,10 +13,10 @@ use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
 use serde::{Deserialize, Serialize};
 use vigil_backend::KnownErasure;
 use vigil_crdt::LogHead;
+use vigil_fate::floor;
 use vigil_model::{Class, ClassSet, Hash, NodeId};
 
 use super::{BackupError, Extent};
-use crate::crdt::retention::floor;
 
 /// File name of the manifest.
 pub(super) const FILE: &str = "manifest.json";

@@ -17,6 +17,7 @@ use parking_lot::{Mutex, RwLock};
 use vigil_backend::QueryRequest;
 use vigil_crdt::body::{self, Salts};
 use vigil_crdt::control::{ColdObject, Control};
+use vigil_fate::{LegalHolds, NUMBERING_TIME_MAX};
 use vigil_index::{Footprint, Posting, Prune, ReadingOrder, SourceError};
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{BlockRef, BodyRef, Class, EventId, Hash, LogId, LogNumber, Records};
@@ -28,8 +29,7 @@ use self::missing::{LeftOut, Omissions};
 use super::ColdStorage;
 use super::cache::Fetched;
 use super::object::ObjectName;
-use crate::base::limits::NUMBERING_TIME_MAX;
-use crate::crdt::retention::legal_holds::LegalHolds;
+use crate::crdt::retention::hold_filter;
 
 /// Hash domain for numbering logs that are not stored locally.
 const UNHELD_DOMAIN: &str = "vigil log that is not held v1";
@@ -386,7 +386,7 @@ impl FetchedData {
         if erased.is_empty() {
             return Ok(Some((salts, records)));
         }
-        let legal_holds = self.legal_holds.get_or_init(|| LegalHolds::read(self.control.holds(), store));
+        let legal_holds = self.legal_holds.get_or_init(|| hold_filter::legal_holds(self.control.holds(), store));
         let (records, salts) = body::erase(&records, &salts, &legal_holds.free(class, erased, &records));
         Ok(Some((salts, records)))
     }

@@ -1,14 +1,13 @@
 //! Keeps samples that have a copy elsewhere from being replaced by a result that only this node holds.
 
 use vigil_crdt::control::Profile;
+use vigil_fate::{BodyInfo, Unheld};
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, LogId, NodeId};
 use vigil_node::BodyRanges;
 
 use super::Downsampling;
 use super::ledger::{Blocks, Replacement};
-use crate::crdt::placement::Unheld;
-use crate::crdt::retention::BodyInfo;
 
 impl Downsampling {
     /// Returns the other members that can keep this node's samples.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use vigil_backend::Absence;
 use vigil_crdt::LogHead;
 use vigil_crdt::control::Erasures;
+use vigil_fate::BodyInfo;
 use vigil_metrics::format::is_downsampled;
 use vigil_metrics::index::Downsampler;
 use vigil_metrics::rows::numbering_of_body;
@@ -14,7 +15,6 @@ use vigil_model::{Class, Records, Timestamp};
 use super::ledger::{Blocks, Ledger, Replacement};
 use super::{DownsampleError, Downsampling};
 use crate::base::clock;
-use crate::crdt::retention::BodyInfo;
 use crate::crdt::signed_bodies::ColdReads;
 use crate::index::reader::{Body, Reading, Want};
 

@@ -15,8 +15,9 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 use vigil_backend::{Absence, Status};
 use vigil_crdt::{LogHead, LogStore};
+use vigil_fate::rules::DownsampleRule;
+use vigil_fate::{BodyInfo, NUMBERING_TIME_MAX};
 use vigil_model::{Class, LogId, Timestamp, ranges};
-use vigil_settings::retention_rules::DownsampleRule;
 
 use self::job::Job;
 use self::ledger::Ledger;
@@ -26,11 +27,11 @@ use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::data_dir::DOWNSAMPLED_FILE;
 use crate::base::error::RunError;
-use crate::base::limits::{DOWNSAMPLED_PERIOD_MAX, NUMBERING_TIME_MAX};
+use crate::base::limits::DOWNSAMPLED_PERIOD_MAX;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 use crate::crdt::placement::PlacementService;
-use crate::crdt::retention::{BodyInfo, RetentionTracker};
+use crate::crdt::retention::RetentionTracker;
 use crate::index::reader::LogReader;
 
 /// How long raw samples outlive their job, so that members can report their erasures.

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use vigil_crdt::LogHead;
+use vigil_fate::NUMBERING_TIME_MAX;
 use vigil_metrics::index::{Merge, MergeError, MergePolicy, NumberingBlocks};
 use vigil_model::{BlockRef, Class, ranges};
 
 use super::{FollowError, IndexFollower};
 use crate::base::clock;
-use crate::base::limits::NUMBERING_TIME_MAX;
 use crate::base::worker::{BlockingWorker, Next, Outcome};
 use crate::index::series::manifest::{ListedSegment, StoredFile};
 

@@ -5,8 +5,6 @@ use std::time::Duration;
 
 use vigil_model::Class;
 
-use crate::AmbiguousAge;
-
 /// The `retention` section. Without any rule, everything is kept forever.
 #[derive(Clone, Default, PartialEq)]
 pub struct Rules {
@@ -78,6 +76,33 @@ pub enum FreeDisk {
     Bytes(u64),
     /// Percentage of the disk size.
     Percent(u8),
+}
+
+/// A setting that deletes data at an age such as `6M`, which could mean months or minutes.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct AmbiguousAge {
+    /// Names the setting in messages.
+    pub setting: String,
+    pub text: String,
+}
+
+impl AmbiguousAge {
+    pub const ADVICE: &str = "write months as days, such as 180d, and minutes with a small `m`";
+
+    pub fn new(path: &str, text: &str) -> AmbiguousAge {
+        AmbiguousAge { setting: format!("`{path}`"), text: text.to_owned() }
+    }
+
+    /// The message for settings that are in force.
+    pub fn warning(&self) -> String {
+        let AmbiguousAge { setting, text } = self;
+        format!("{setting}: `{text}` could mean months or minutes, so it deletes nothing; {}", Self::ADVICE)
+    }
+
+    /// The message for new settings.
+    pub fn refusal(&self) -> String {
+        format!("{}: `{}` could mean months or minutes; {}", self.setting, self.text, Self::ADVICE)
+    }
 }
 
 impl Rules {

@@ -8,6 +8,7 @@ use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Control, Hold, Holds, Op};
 use vigil_crdt::limits::HOLD_FILTER_BYTES_MAX;
+use vigil_fate::LegalHolds;
 use vigil_model::{Class, ClassSet, HoldId, NodeId, RequestId, Timestamp};
 use vigil_query::common::{Effect, SEARCH_MARK, guarded, portable_text};
 use vigil_query::limits::QUERY_BYTES_MAX;
@@ -82,6 +83,11 @@ pub(crate) fn in_force(holds: &Holds, store: &dyn LogStore) -> Vec<Hold> {
         }
     }
     all
+}
+
+/// Compiles the holds [in force](in_force) for matching records.
+pub(crate) fn legal_holds(holds: &Holds, store: &dyn LogStore) -> LegalHolds {
+    LegalHolds::new(&in_force(holds, store))
 }
 
 /// Writes the encrypted filter and returns the reference for the control record.

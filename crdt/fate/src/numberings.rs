@@ -4,28 +4,32 @@
 //! bodies of a numbering stay or go together.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use vigil_crdt::{LogHead, LogStore};
 use vigil_metrics::rows;
 use vigil_model::{BlockRef, Class, Timestamp, ranges};
 
-use super::bodies::{Bodies, BodyInfo};
-use crate::base::limits::NUMBERING_TIME_MAX;
+use crate::bodies::{Bodies, BodyInfo};
+
+/// How long after its first record a numbering of series can get another: until the end of the hour, and as long as a
+/// write that began by then may take.
+pub const NUMBERING_TIME_MAX: Duration = Duration::from_secs(65 * 60);
 
 /// The stored bodies of one numbering.
 #[derive(Clone, Debug)]
-pub(super) struct Numbering {
+pub(crate) struct Numbering {
     /// From its start to the start of the next one, or to the end of the log.
-    pub(super) seqs: Range<u64>,
-    pub(super) bodies: Vec<BodyInfo>,
+    pub(crate) seqs: Range<u64>,
+    pub(crate) bodies: Vec<BodyInfo>,
     /// Stands for all bodies: it has the seq and seal time of the last, and the times of all samples.
-    pub(super) whole: BodyInfo,
+    pub(crate) whole: BodyInfo,
     /// The latest time from which one of its bodies ages.
-    pub(super) aged_from: Timestamp,
+    pub(crate) aged_from: Timestamp,
     /// Whether its author may still add samples.
-    pub(super) is_open: bool,
+    pub(crate) is_open: bool,
     /// Whether some of its bodies have yet to arrive.
-    pub(super) is_incomplete: bool,
+    pub(crate) is_incomplete: bool,
 }
 
 /// A stored body, and the seq at which its numbering begins.
@@ -36,15 +40,15 @@ struct Probe {
 }
 
 /// One log, as far as a head describes it.
-pub(crate) struct Numberings<'a> {
-    pub(crate) store: &'a dyn LogStore,
-    pub(crate) head: &'a LogHead,
-    pub(crate) now: Timestamp,
+pub struct Numberings<'a> {
+    pub store: &'a dyn LogStore,
+    pub head: &'a LogHead,
+    pub now: Timestamp,
 }
 
 impl Numberings<'_> {
     /// Returns the numbering that a block lies in, if one of its bodies from there on is readable here.
-    pub(super) fn containing(&self, seq: u64) -> Option<Numbering> {
+    pub(crate) fn containing(&self, seq: u64) -> Option<Numbering> {
         let probe = self.probe(seq).filter(|probe| probe.numbering <= seq)?;
         let next = self.next_numbering(probe);
         let seqs = probe.numbering..next.unwrap_or(self.head.seq + 1);
@@ -68,12 +72,12 @@ impl Numberings<'_> {
     }
 
     /// Returns the seq after the numbering that a block lies in.
-    pub(crate) fn end_of(&self, seq: u64) -> Option<u64> {
+    pub fn end_of(&self, seq: u64) -> Option<u64> {
         self.containing(seq).map(|numbering| numbering.seqs.end)
     }
 
     /// Returns the highest seq up to `until` before which bodies can go without leaving a sample undefined.
-    pub(crate) fn boundary_before(&self, until: u64) -> u64 {
+    pub fn boundary_before(&self, until: u64) -> u64 {
         if let Some(probe) = self.probe(until) {
             return until.min(probe.numbering);
         }
@@ -83,7 +87,6 @@ impl Numberings<'_> {
     }
 
     /// Returns the first body from `from` on that tells its numbering. Erased and damaged ones do not.
-    #[expect(clippy::disallowed_methods, reason = "each member judges its own copy")]
     fn probe(&self, mut from: u64) -> Option<Probe> {
         let log = self.head.number;
         loop {

@@ -8,7 +8,7 @@ use vigil_model::{BlockRef, Class, LogNumber, ranges};
 
 /// A snapshot of the dropped bodies of each class of each log.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub(crate) struct DroppedBodies {
+pub struct DroppedBodies {
     events: BTreeMap<(LogNumber, Class), Dropped>,
     /// Control records go only together with their headers.
     pruned: BTreeMap<LogNumber, PrunedHeaders>,
@@ -16,7 +16,7 @@ pub(crate) struct DroppedBodies {
 
 impl DroppedBodies {
     /// Takes a snapshot from the store.
-    pub(crate) fn of(store: &dyn LogStore) -> DroppedBodies {
+    pub fn of(store: &dyn LogStore) -> DroppedBodies {
         let events = store.dropped().into_iter().map(|(log, class, dropped)| ((log, class), dropped)).collect();
         DroppedBodies { events, pruned: store.pruned_logs() }
     }
@@ -26,24 +26,24 @@ impl DroppedBodies {
     }
 
     /// Whether the body of this class of this block was dropped.
-    pub(crate) fn has(&self, block: BlockRef, class: Class) -> bool {
+    pub fn has(&self, block: BlockRef, class: Class) -> bool {
         self.events.get(&(block.log, class)).is_some_and(|dropped| dropped.contains(block.seq))
             || self.is_compacted(block, class)
     }
 
     /// Whether the body that arrived with this local sequence number was dropped, even if it has come back since.
-    pub(crate) fn voids(&self, block: BlockRef, class: Class, local_seq: u64) -> bool {
+    pub fn voids(&self, block: BlockRef, class: Class, local_seq: u64) -> bool {
         self.events.get(&(block.log, class)).is_some_and(|dropped| dropped.voids(block.seq, local_seq))
             || self.is_compacted(block, class)
     }
 
     /// Whether the body was dropped at some time.
-    pub(crate) fn was_ever_dropped(&self, block: BlockRef, class: Class) -> bool {
+    pub fn was_ever_dropped(&self, block: BlockRef, class: Class) -> bool {
         self.voids(block, class, 0)
     }
 
     /// Whether a body within `seqs` was dropped after the snapshot `before` was taken.
-    pub(crate) fn has_new(&self, before: &DroppedBodies, log: LogNumber, class: Class, seqs: Range<u64>) -> bool {
+    pub fn has_new(&self, before: &DroppedBodies, log: LogNumber, class: Class, seqs: Range<u64>) -> bool {
         if class == Class::Control {
             let kept = |snapshot: &DroppedBodies| snapshot.pruned.get(&log).map(|pruned| pruned.kept(seqs.clone()));
             return kept(self) != kept(before);

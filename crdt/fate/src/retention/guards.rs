@@ -6,24 +6,21 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::rules::{KeepRule, Rules};
 use vigil_crdt::LogStore;
-use vigil_crdt::control::{Control, Hold};
+use vigil_crdt::control::Hold;
 use vigil_metrics::rows::LabelFilter;
 use vigil_model::{BlockRef, Class, ClassSet, LogNumber, Record, Timestamp};
 use vigil_query::{Permission, TimeRange};
-use vigil_settings::retention_rules::{KeepRule, Rules};
 
-use super::bodies::BodyInfo;
-use super::legal_holds::hold_filter;
-use super::numberings::Numbering;
-use crate::crdt::erased::search_filter;
-use crate::crdt::personal;
+use crate::bodies::BodyInfo;
+use crate::numberings::Numbering;
 
 /// What protects the metrics whose definitions new samples may still need.
 const OPEN_NUMBERING: &str = "the current hour of metrics";
 
 /// All guards at one moment.
-pub(super) struct Guards {
+pub struct Guards {
     all: Vec<Guard>,
     now: Timestamp,
     /// Changes whenever a hold or a keep rule does.
@@ -53,18 +50,18 @@ enum Span {
 
 /// Why a body stays.
 #[derive(Clone, Debug)]
-pub(super) struct Protection {
+pub(crate) struct Protection {
     /// The guard's name.
-    pub(super) by: Arc<str>,
+    pub(crate) by: Arc<str>,
     /// The body needs no new check before this time, unless the guards change.
-    pub(super) until: Timestamp,
+    pub(crate) until: Timestamp,
     /// The body's earliest event time.
-    pub(super) first: Timestamp,
+    pub(crate) first: Timestamp,
     /// Whether the body was read. Otherwise it is absent, and only might match.
-    pub(super) was_read: bool,
+    pub(crate) was_read: bool,
     /// The events of the body that no guard protects, and that stay with it. Samples of metrics are not counted.
-    pub(super) others: u64,
-    pub(super) is_by_keep_rule: bool,
+    pub(crate) others: u64,
+    pub(crate) is_by_keep_rule: bool,
 }
 
 impl Protection {
@@ -117,25 +114,23 @@ impl Guard {
 }
 
 impl Guards {
-    /// Builds the guards for the current holds and keep rules.
-    pub(super) fn new(rules: &Rules, control: &Control, store: &dyn LogStore, now: Timestamp) -> Guards {
-        let holds = hold_filter::in_force(control.holds(), store);
+    /// Builds the guards of the keep rules, and of the holds in force, whose filters must be decrypted.
+    pub fn new(rules: &Rules, holds: &[Hold], now: Timestamp) -> Guards {
         let mut all: Vec<Guard> = holds.iter().map(|hold| Guard::of_hold(hold, now)).collect();
         all.extend(rules.keep.iter().map(|rule| Guard::of_rule(rule, now)));
-        if personal::is_in_use(control) {
-            all.push(Guard::of_audit_field("user accounts", personal::CIPHERTEXT, now));
-        }
-        if search_filter::is_any_open(control) {
-            all.push(Guard::of_audit_field("unfinished erasures", search_filter::FIELDS.ciphertext, now));
-        }
         Guards { all, now, version: format!("{holds:?} {:?}", rules.keep) }
     }
 
-    pub(super) fn now(&self) -> Timestamp {
+    /// Adds a guard for the audit events that carry encrypted data in `field`.
+    pub fn protect_audit_field(&mut self, name: &str, field: &str) {
+        self.all.push(Guard::of_audit_field(name, field, self.now));
+    }
+
+    pub(crate) fn now(&self) -> Timestamp {
         self.now
     }
 
-    pub(super) fn version(&self) -> &str {
+    pub(crate) fn version(&self) -> &str {
         &self.version
     }
 
@@ -146,20 +141,19 @@ impl Guards {
     }
 
     /// Returns the protection of a body that cannot be read here, if any guard may apply to it.
-    pub(super) fn may_protect(&self, class: Class, body: &BodyInfo) -> Option<Protection> {
+    pub(crate) fn may_protect(&self, class: Class, body: &BodyInfo) -> Option<Protection> {
         self.touching(class, body).next().map(|(guard, until)| guard.presumed(body, until))
     }
 
     /// Like [`Guards::may_protect`], for legal holds only.
-    pub(super) fn may_hold(&self, class: Class, body: &BodyInfo) -> Option<Protection> {
+    pub(crate) fn may_hold(&self, class: Class, body: &BodyInfo) -> Option<Protection> {
         let mut holds = self.touching(class, body).filter(|(guard, _)| matches!(guard.span, Span::Within(_)));
         holds.next().map(|(guard, until)| guard.presumed(body, until))
     }
 
     /// Returns the protection of all bodies of a numbering of metrics. A guard protects them if it covers some of their
     /// times, and one of their series.
-    #[expect(clippy::disallowed_methods, reason = "each member judges its own copy")]
-    pub(super) fn protecting_numbering(
+    pub(crate) fn protecting_numbering(
         &self,
         store: &dyn LogStore,
         log: LogNumber,
@@ -191,8 +185,7 @@ impl Guards {
     }
 
     /// Returns the protection of a stored body. An unreadable body is protected until the next pass.
-    #[expect(clippy::disallowed_methods, reason = "each member judges its own copy")]
-    pub(super) fn protecting(
+    pub(crate) fn protecting(
         &self,
         store: &dyn LogStore,
         block: BlockRef,

@@ -1,12 +1,9 @@
 //! Decides which records legal holds protect from destruction.
 //!
 //! An unreadable body counts as matching; if the filter is unreadable, everything does. Whether a hold covers an event
-//! is implemented twice: here for erasures, and in `guards.rs` for retention.
+//! is implemented twice: here for erasures, and in `retention/guards.rs` for retention.
 
-pub(crate) mod hold_filter;
-
-use vigil_crdt::LogStore;
-use vigil_crdt::control::{Hold, Holds};
+use vigil_crdt::control::Hold;
 use vigil_metrics::format::{is_batch, is_definition};
 use vigil_metrics::rows::LabelFilter;
 use vigil_model::{Class, ClassSet, Record, Records, Timestamp};
@@ -14,7 +11,7 @@ use vigil_query::Permission;
 
 /// The active legal holds, compiled for matching many records.
 #[derive(Default)]
-pub(crate) struct LegalHolds(Vec<LegalHold>);
+pub struct LegalHolds(Vec<LegalHold>);
 
 struct LegalHold {
     from: Option<Timestamp>,
@@ -27,30 +24,30 @@ struct LegalHold {
 }
 
 impl LegalHolds {
-    /// Loads the active holds, reading their filters from the log.
-    pub(crate) fn read(holds: &Holds, store: &dyn LogStore) -> LegalHolds {
-        LegalHolds(hold_filter::in_force(holds, store).iter().map(LegalHold::of).collect())
+    /// Compiles the holds in force, whose filters must be decrypted.
+    pub fn new(holds: &[Hold]) -> LegalHolds {
+        LegalHolds(holds.iter().map(LegalHold::of).collect())
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// Returns whether a hold may cover this class within this inclusive time range, without reading any record.
-    pub(crate) fn may_keep(&self, class: Class, first: Timestamp, last: Timestamp) -> bool {
+    pub fn may_keep(&self, class: Class, first: Timestamp, last: Timestamp) -> bool {
         // A definition has the time of its arrival, and may serve samples of any time.
         let may_define = |legal_hold: &LegalHold| class == Class::Metrics && legal_hold.classes.has(class);
         self.0.iter().any(|legal_hold| may_define(legal_hold) || legal_hold.overlaps(class, first, last))
     }
 
     /// Returns the offsets that no hold protects. Already erased records count as unprotected.
-    pub(crate) fn free(&self, class: Class, offsets: &[u32], records: &Records) -> Vec<u32> {
+    pub fn free(&self, class: Class, offsets: &[u32], records: &Records) -> Vec<u32> {
         let kept = |offset: u32| records.get(offset as usize).is_some_and(|record| self.keep(class, &record));
         offsets.iter().copied().filter(|offset| !kept(*offset)).collect()
     }
 
     /// Returns whether a hold protects this record.
-    pub(crate) fn keep(&self, class: Class, record: &Record<'_>) -> bool {
+    pub fn keep(&self, class: Class, record: &Record<'_>) -> bool {
         if class == Class::Metrics && is_definition(record) {
             let admits = |labels: &LabelFilter| labels.admits_definition(record);
             return self.0.iter().any(|hold| hold.classes.has(class) && hold.labels.as_ref().is_none_or(admits));

@@ -8,7 +8,7 @@ use vigil_model::Timestamp;
 use vigil_model::ranges::{self, Ranges};
 
 use super::survey::{Amount, Body, LogSurvey, Presence, Segment};
-use crate::base::limits::NUMBERING_TIME_MAX;
+use crate::numberings::NUMBERING_TIME_MAX;
 
 /// An expired body waits for an earlier one that expires within this time, or a tenth of the age if that is less.
 /// Senders whose clocks differ a little would otherwise cut a log into thousands of ranges.
@@ -16,12 +16,12 @@ const WAIT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The bodies chosen for deletion from one class of a log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Selection {
-    pub(super) seqs: Ranges,
+pub(crate) struct Selection {
+    pub(crate) seqs: Ranges,
     /// What deleting them frees.
-    pub(super) amount: Amount,
+    pub(crate) amount: Amount,
     /// The seq of the first of these bodies.
-    pub(super) first_seq: Option<u64>,
+    pub(crate) first_seq: Option<u64>,
     /// The seq after the last body that stays. A range starts there, so that it adjoins what was deleted before it.
     start: u64,
 }
@@ -44,7 +44,7 @@ impl Selection {
 
 /// An age rule at one moment.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Cutoff {
+pub(crate) struct Cutoff {
     /// Bodies older than this have expired.
     before: Timestamp,
     /// Bodies older than this expire soon.
@@ -53,9 +53,9 @@ pub(super) struct Cutoff {
 
 impl Cutoff {
     /// Nothing expires.
-    pub(super) const NEVER: Cutoff = Cutoff { before: Timestamp::MIN, soon: Timestamp::MIN };
+    pub(crate) const NEVER: Cutoff = Cutoff { before: Timestamp::MIN, soon: Timestamp::MIN };
 
-    pub(super) fn of(age: Duration, now: Timestamp) -> Cutoff {
+    pub(crate) fn of(age: Duration, now: Timestamp) -> Cutoff {
         let before = now.minus(age);
         Cutoff { before, soon: before.plus((age / 10).min(WAIT_MAX)) }
     }
@@ -67,14 +67,14 @@ impl Cutoff {
 
 /// Whether guards are consulted for bodies that are not known to be protected.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum GuardCheck {
+pub(crate) enum GuardCheck {
     Full,
     /// For forecasts, which should not read bodies.
     KnownOnly,
 }
 
 /// Selects the unprotected bodies that have expired or that their author has `marked`. Ends early if `is_stopping`.
-pub(super) fn expired(
+pub(crate) fn expired(
     log: &mut LogSurvey<'_>,
     cutoff: Cutoff,
     marked: &[Range<u64>],
@@ -171,7 +171,7 @@ impl Expiry<'_> {
 }
 
 /// Walks through the bodies of a log that may be deleted for their size, in ascending order.
-pub(super) struct Eviction<'s, 'a> {
+pub(crate) struct Eviction<'s, 'a> {
     log: &'s mut LogSurvey<'a>,
     /// Seqs that are deleted anyway.
     expired: &'s [Range<u64>],
@@ -182,11 +182,11 @@ pub(super) struct Eviction<'s, 'a> {
     current: Range<u64>,
     bodies: Vec<Body>,
     next: usize,
-    pub(super) selection: Selection,
+    pub(crate) selection: Selection,
 }
 
 impl<'s, 'a> Eviction<'s, 'a> {
-    pub(super) fn new(log: &'s mut LogSurvey<'a>, expired: &'s [Range<u64>], until: u64) -> Eviction<'s, 'a> {
+    pub(crate) fn new(log: &'s mut LogSurvey<'a>, expired: &'s [Range<u64>], until: u64) -> Eviction<'s, 'a> {
         let segments = log.segments(until).collect();
         let selection = Selection::default();
         Eviction { log, expired, until, segments, current: 0..0, bodies: Vec::new(), next: 0, selection }
@@ -266,7 +266,7 @@ impl<'s, 'a> Eviction<'s, 'a> {
 }
 
 /// Selects the oldest unprotected bodies of these logs until `excess` bytes are freed. Returns the bytes freed.
-pub(super) fn evict_oldest(logs: &mut [Eviction<'_, '_>], excess: u64, is_stopping: &dyn Fn() -> bool) -> u64 {
+pub(crate) fn evict_oldest(logs: &mut [Eviction<'_, '_>], excess: u64, is_stopping: &dyn Fn() -> bool) -> u64 {
     let mut freed = 0;
     while freed < excess && !is_stopping() {
         let candidates = logs.iter_mut().filter_map(|log| Some((log.peek()?, log)));

@@ -5,24 +5,24 @@ use std::ops::Range;
 use vigil_crdt::{LogHead, LogStore};
 use vigil_model::{Class, Timestamp};
 
-use crate::crdt::retention::BodyInfo;
+use crate::bodies::BodyInfo;
 
 /// Most blocks in one stretch. Shorter ones tell the times of their events more exactly.
 const STRETCH_BLOCKS_MAX: u64 = 4_096;
 
 /// Consecutive blocks of a log, of which the first and the last have a body of the class.
-pub(crate) struct Stretch {
-    pub(crate) seqs: Range<u64>,
+pub struct Stretch {
+    pub seqs: Range<u64>,
     /// Bodies whose headers are pruned or damaged add nothing to it.
-    pub(crate) events: u64,
+    pub events: u64,
     /// The earliest event time.
-    pub(crate) first: Timestamp,
+    pub first: Timestamp,
     /// The latest event time.
-    pub(crate) last: Timestamp,
+    pub last: Timestamp,
 }
 
 /// Returns the stretches that hold all bodies of a class within `seqs`. It reads each of their headers.
-pub(crate) fn stretches(store: &dyn LogStore, head: &LogHead, class: Class, seqs: &[Range<u64>]) -> Vec<Stretch> {
+pub fn stretches(store: &dyn LogStore, head: &LogHead, class: Class, seqs: &[Range<u64>]) -> Vec<Stretch> {
     let mut stretches: Vec<Stretch> = Vec::new();
     for range in seqs {
         let known = range.start..range.end.min(head.seq + 1);

@@ -3,32 +3,35 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::rules::{ClassRule, Rules};
 use vigil_crdt::control::Control;
 use vigil_crdt::{LogHead, LogStore};
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, ClassSet, LogId, NodeId};
-use vigil_node::{Node, Outlived};
-use vigil_settings::retention_rules::{ClassRule, Rules};
+use vigil_node::{BodyRanges, Node, Outlived, RetireWhy};
 
 use super::guards::Guards;
 use super::plan::{self, Cutoff, Eviction, GuardCheck, Selection};
-use super::survey::{LogSurvey, OwnLog, Survey};
+use super::survey::{Amount, LogSurvey, OwnLog, Survey};
+use crate::common;
 
 /// What a pass needs to know from the state machine.
-pub(crate) struct ClusterView {
-    pub(super) me: NodeId,
-    pub(super) control: Control,
+pub struct ClusterView {
+    pub me: NodeId,
+    pub control: Control,
+    /// See [`Node::is_retiring`].
+    pub(crate) is_retiring: bool,
     /// See [`Node::expired`]; for this node's own logs.
     own_expired: BTreeMap<(LogId, Class), Ranges>,
     /// See [`Node::evictable_until`]; for the logs whose bodies another member depends on.
     evictable_until: BTreeMap<(LogId, Class), u64>,
     /// See [`Node::outlived`]; without empty lists.
-    pub(super) outlived: BTreeMap<(LogId, Class), Vec<Outlived>>,
+    outlived: BTreeMap<(LogId, Class), Vec<Outlived>>,
 }
 
 impl ClusterView {
     /// Takes the view for the classes that have a rule.
-    pub(super) fn of(node: &Node, classes: ClassSet) -> ClusterView {
+    pub fn of(node: &Node, classes: ClassSet) -> ClusterView {
         let me = node.log().node;
         let mut own_expired = BTreeMap::new();
         let mut evictable_until = BTreeMap::new();
@@ -45,45 +48,98 @@ impl ClusterView {
         let all = node.logs().flat_map(|log| Class::ALL.map(|class| (*log, class)));
         let outlived = all.map(|(log, class)| ((log, class), node.outlived(&log, class)));
         let outlived = outlived.filter(|(_, ages)| !ages.is_empty()).collect();
-        ClusterView { me, control: node.control().clone(), own_expired, evictable_until, outlived }
+        let control = node.control().clone();
+        ClusterView { me, control, is_retiring: node.is_retiring(), own_expired, evictable_until, outlived }
+    }
+
+    /// Whether a pass under these rules may delete anything.
+    pub fn has_work(&self, rules: &Rules) -> bool {
+        !rules.is_empty() || self.control.marked().next().is_some() || !self.outlived.is_empty()
     }
 
     /// Returns the logs of which only confirmed copies elsewhere allow deleting bodies for their size.
-    pub(super) fn relied_on(&self) -> impl Iterator<Item = LogId> {
+    pub fn relied_on(&self) -> impl Iterator<Item = LogId> {
         self.evictable_until.keys().map(|(log, _)| *log)
     }
 }
 
 /// The inputs of a retention pass.
-pub(super) struct RetentionPass<'a> {
-    pub(super) store: &'a dyn LogStore,
-    pub(super) rules: &'a Rules,
-    pub(super) heads: &'a [LogHead],
-    pub(super) view: &'a ClusterView,
-    pub(super) guards: &'a Guards,
+pub struct RetentionPass<'a> {
+    pub store: &'a dyn LogStore,
+    pub rules: &'a Rules,
+    pub heads: &'a [LogHead],
+    pub view: &'a ClusterView,
+    pub guards: &'a Guards,
     /// The classes that this node uploads to cold storage.
-    pub(super) archived: ClassSet,
+    pub archived: ClassSet,
     /// The blocks of this node whose metrics were downsampled.
-    pub(super) replaced: BTreeMap<LogId, Ranges>,
-    pub(super) is_stopping: &'a dyn Fn() -> bool,
+    pub replaced: BTreeMap<LogId, Ranges>,
+    pub is_stopping: &'a dyn Fn() -> bool,
+}
+
+/// What a pass has decided.
+#[derive(Default)]
+pub struct Decision {
+    pub retirements: Vec<Retirement>,
+    /// The missing bodies among them that their author has marked. No guard was asked about those.
+    pub given_up: Vec<BodyRanges>,
+    /// The first body of each log and class that goes by a rule. It is a stall if later passes name the same one.
+    pub first_due: Vec<(LogId, Class, u64)>,
+    /// The bytes by which classes exceed their size, with bodies that must stay.
+    pub too_large: Vec<(Class, u64)>,
+    /// The part of the shortfall of disk space for which nothing may be deleted.
+    pub unfreed: u64,
+    /// The number of expired events that stay because a keep rule protects others in their block.
+    pub kept_with_others: u64,
+}
+
+/// Bodies that the state machine is to delete.
+pub struct Retirement {
+    pub why: RetireWhy,
+    pub bodies: BodyRanges,
+    /// What deleting them frees.
+    pub amount: Amount,
+}
+
+impl Decision {
+    fn add(&mut self, plan: &LogPlan<'_>, control: &Control) {
+        let log = plan.log.head.log;
+        let class = plan.log.class;
+        let selections =
+            [(RetireWhy::Age, &plan.expired), (RetireWhy::Size, &plan.oversize), (RetireWhy::FreeDisk, &plan.early)];
+        // Not for their age, which would have the other members delete them without asking their own rules.
+        let outlived = plan.outlived.iter().map(|selection| (RetireWhy::Size, selection));
+        for (why, selection) in selections.into_iter().chain(outlived).filter(|(_, it)| !it.seqs.is_empty()) {
+            let bodies = BodyRanges { log, class, seqs: selection.seqs.clone() };
+            self.retirements.push(Retirement { why, bodies, amount: selection.amount });
+        }
+
+        let missing = common(&plan.expired.seqs, &plan.log.head.missing[usize::from(class.number())]);
+        if !missing.is_empty() {
+            self.given_up.push(BodyRanges { log, class, seqs: common(&missing, &control.expired(&log, class)) });
+        }
+        self.first_due.extend(plan.expired.first_seq.or(plan.oversize.first_seq).map(|seq| (log, class, seq)));
+        let by_keep_rules = plan.log.protections().filter(|protection| protection.is_by_keep_rule);
+        self.kept_with_others += by_keep_rules.map(|protection| protection.others).sum::<u64>();
+    }
 }
 
 /// The decisions about one class of a log.
-pub(super) struct LogPlan<'a> {
-    pub(super) log: LogSurvey<'a>,
+pub(crate) struct LogPlan<'a> {
+    pub(crate) log: LogSurvey<'a>,
     /// Bodies that have expired by age or by their author's mark.
-    pub(super) expired: Selection,
+    pub(crate) expired: Selection,
     /// Bodies of an edge node that have expired on the members which would keep them.
-    pub(super) outlived: Vec<Selection>,
+    pub(crate) outlived: Vec<Selection>,
     /// Bodies that go because their class is too large.
-    pub(super) oversize: Selection,
+    pub(crate) oversize: Selection,
     /// Bodies that go because the disk is nearly full.
-    pub(super) early: Selection,
+    pub(crate) early: Selection,
 }
 
 /// Which of the size limits an eviction serves.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Limit {
+enum Limit {
     Size,
     FreeDisk,
 }
@@ -97,12 +153,36 @@ impl LogPlan<'_> {
 }
 
 impl<'a> RetentionPass<'a> {
-    pub(super) fn rule(&self, class: Class) -> ClassRule {
+    /// Chooses the bodies to delete. `shortfall` is the number of bytes by which too little of the disk is free.
+    pub fn decide(&self, survey: &mut Survey, shortfall: u64) -> Decision {
+        let mut decision = Decision::default();
+        let mut plans = Vec::new();
+        // Age, then size, then free disk: each takes into account what the earlier ones have chosen.
+        for class in self.classes().iter() {
+            let mut of_class = self.expire(class, survey);
+            let excess = self.limit_size(class, &mut of_class);
+            if excess > 0 {
+                decision.too_large.push((class, excess));
+            }
+            plans.extend(of_class);
+        }
+        let evictable = data_classes(self.rules);
+        let data = plans.iter_mut().filter(|plan| evictable.has(plan.log.class));
+        decision.unfreed = self.evict(data.collect(), shortfall, Limit::FreeDisk);
+
+        for plan in plans {
+            decision.add(&plan, &self.view.control);
+            survey.close(plan.log);
+        }
+        decision
+    }
+
+    pub(crate) fn rule(&self, class: Class) -> ClassRule {
         self.rules.classes.get(&class).copied().unwrap_or_default()
     }
 
     /// Returns the classes to which a rule or a mark applies.
-    pub(super) fn classes(&self) -> ClassSet {
+    fn classes(&self) -> ClassSet {
         let marked = self.view.control.marked().map(|(_, class)| class);
         let outlived = self.view.outlived.keys().map(|(_, class)| *class);
         marked
@@ -113,7 +193,7 @@ impl<'a> RetentionPass<'a> {
     }
 
     /// Chooses the expired bodies of a class in each log.
-    pub(super) fn expire(&self, class: Class, survey: &mut Survey) -> Vec<LogPlan<'a>> {
+    pub(crate) fn expire(&self, class: Class, survey: &mut Survey) -> Vec<LogPlan<'a>> {
         let age = self.rule(class).age;
         let cutoff = age.map_or(Cutoff::NEVER, |age| Cutoff::of(age, self.guards.now()));
         let is_downsampled = class == Class::Metrics && self.rules.downsample.is_some();
@@ -154,7 +234,7 @@ impl<'a> RetentionPass<'a> {
     }
 
     /// Applies the size rule to the plans of a class. Returns the bytes by which the class stays too large.
-    pub(super) fn limit_size(&self, class: Class, plans: &mut [LogPlan<'a>]) -> u64 {
+    pub(crate) fn limit_size(&self, class: Class, plans: &mut [LogPlan<'a>]) -> u64 {
         let Some(size) = self.rule(class).size else { return 0 };
         let stored: u64 = plans.iter_mut().map(LogPlan::remaining_bytes).sum();
         self.evict(plans.iter_mut().collect(), stored.saturating_sub(size), Limit::Size)
@@ -165,7 +245,7 @@ impl<'a> RetentionPass<'a> {
     /// Bodies of other members go first, because their authors still have them. The rest are this node's own and those
     /// of removed members, which may be the only copies. They go only as far as they exceed the limit by themselves: the
     /// volume of other sites never deletes them, even if those sites' bodies must stay.
-    pub(super) fn evict(&self, plans: Vec<&mut LogPlan<'a>>, excess: u64, limit: Limit) -> u64 {
+    fn evict(&self, plans: Vec<&mut LogPlan<'a>>, excess: u64, limit: Limit) -> u64 {
         if excess == 0 {
             return 0;
         }
@@ -210,6 +290,6 @@ impl<'a> RetentionPass<'a> {
 }
 
 /// Returns the classes whose bodies may be deleted to free disk space.
-pub(super) fn data_classes(rules: &Rules) -> ClassSet {
+pub(crate) fn data_classes(rules: &Rules) -> ClassSet {
     rules.classes.keys().copied().collect::<ClassSet>().without(ClassSet::ALWAYS)
 }

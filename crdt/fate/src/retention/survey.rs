@@ -10,40 +10,40 @@ use vigil_crdt::{LogHead, LogStore};
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{BlockRef, Class, LogId, Timestamp};
 
-use super::bodies::BodyInfo;
 use super::guards::{Guards, Protection};
-use super::numberings::{Numbering, Numberings};
+use crate::bodies::BodyInfo;
+use crate::numberings::{Numbering, Numberings};
 
 /// Number of blocks in a segment.
 const SEGMENT_BLOCKS: u64 = 256;
 
 /// The summaries of all logs. They stay valid while the guards do not change.
 #[derive(Default)]
-pub(super) struct Survey {
+pub struct Survey {
     guards_version: String,
     logs: BTreeMap<(LogId, Class), Segments>,
 }
 
 /// The summaries of one class of a log, by the first seq of their segment.
 #[derive(Default)]
-pub(super) struct Segments(BTreeMap<u64, Segment>);
+pub(crate) struct Segments(BTreeMap<u64, Segment>);
 
 /// A summary of the bodies in consecutive blocks.
 #[derive(Clone)]
-pub(super) struct Segment {
+pub(crate) struct Segment {
     seqs: Range<u64>,
     counts: Counts,
     /// Totals of the stored bodies.
-    pub(super) stored: Amount,
+    pub(crate) stored: Amount,
     /// The earliest event time in a stored body.
-    pub(super) first: Timestamp,
+    pub(crate) first: Timestamp,
     /// The lowest [`BodyInfo::aged_from`] among the bodies that are not known to be protected.
-    pub(super) oldest_unprotected: Timestamp,
+    pub(crate) oldest_unprotected: Timestamp,
     /// Whether a body is neither dropped nor known to be protected.
-    pub(super) has_evictable: bool,
-    pub(super) last_body: Option<Body>,
+    pub(crate) has_evictable: bool,
+    pub(crate) last_body: Option<Body>,
     /// The seq of the last body that is not dropped.
-    pub(super) last_kept: Option<u64>,
+    pub(crate) last_kept: Option<u64>,
     /// The bodies that were found protected, by seq.
     protected: BTreeMap<u64, Protection>,
 }
@@ -57,32 +57,32 @@ struct Counts {
 }
 
 /// What a survey of one of this node's own logs needs in order to announce the expiry of bodies that are dropped already.
-pub(super) struct OwnLog<'a> {
+pub(crate) struct OwnLog<'a> {
     /// The seqs that have expired on all nodes.
-    pub(super) expired: &'a [Range<u64>],
+    pub(crate) expired: &'a [Range<u64>],
     /// The seqs that are in cold storage.
-    pub(super) archived: Ranges,
+    pub(crate) archived: Ranges,
 }
 
 /// A number of records and their uncompressed size.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Amount {
-    pub(super) records: u64,
-    pub(super) bytes: u64,
+pub struct Amount {
+    pub records: u64,
+    pub bytes: u64,
 }
 
 /// A body that retention may still have to deal with.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Body {
-    pub(super) info: BodyInfo,
-    pub(super) presence: Presence,
+pub(crate) struct Body {
+    pub(crate) info: BodyInfo,
+    pub(crate) presence: Presence,
     /// Whether it is known to be protected.
-    pub(super) is_protected: bool,
+    pub(crate) is_protected: bool,
 }
 
 /// Whether a body is on this disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Presence {
+pub(crate) enum Presence {
     Stored,
     /// It has not arrived.
     Missing,
@@ -91,11 +91,11 @@ pub(super) enum Presence {
 }
 
 /// One class of one log during a pass.
-pub(super) struct LogSurvey<'a> {
+pub(crate) struct LogSurvey<'a> {
     store: &'a dyn LogStore,
     guards: &'a Guards,
-    pub(super) head: &'a LogHead,
-    pub(super) class: Class,
+    pub(crate) head: &'a LogHead,
+    pub(crate) class: Class,
     dropped: Ranges,
     archived: Ranges,
     /// The seqs that need no more attention.
@@ -108,7 +108,7 @@ pub(super) struct LogSurvey<'a> {
 }
 
 impl Segment {
-    pub(super) fn has_missing(&self) -> bool {
+    pub(crate) fn has_missing(&self) -> bool {
         self.counts.missing > 0
     }
 
@@ -123,7 +123,7 @@ impl Segment {
 }
 
 impl Amount {
-    pub(super) fn add(&mut self, other: Amount) {
+    pub(crate) fn add(&mut self, other: Amount) {
         self.records += other.records;
         self.bytes += other.bytes;
     }
@@ -131,7 +131,7 @@ impl Amount {
 
 impl Body {
     /// Returns what deleting it frees.
-    pub(super) fn stored(&self) -> Amount {
+    pub(crate) fn stored(&self) -> Amount {
         match self.presence {
             Presence::Stored => Amount { records: self.info.records, bytes: self.info.bytes },
             Presence::Missing | Presence::Dropped => Amount::default(),
@@ -141,7 +141,7 @@ impl Body {
 
 impl Survey {
     /// Starts surveying a class of a log. `own` is for this node's own logs under an age rule.
-    pub(super) fn open<'a>(
+    pub(crate) fn open<'a>(
         &mut self,
         store: &'a dyn LogStore,
         guards: &'a Guards,
@@ -173,7 +173,7 @@ impl Survey {
     }
 
     /// Keeps what was learned about a log for the next pass.
-    pub(super) fn close(&mut self, mut log: LogSurvey<'_>) {
+    pub(crate) fn close(&mut self, mut log: LogSurvey<'_>) {
         log.segments.0.retain(|start, _| next_segment(&log.finished, *start) == *start);
         if !log.segments.0.is_empty() {
             self.logs.insert((log.head.log, log.class), log.segments);
@@ -189,7 +189,7 @@ fn next_segment(finished: &[Range<u64>], start: u64) -> u64 {
 
 impl LogSurvey<'_> {
     /// Returns the seqs of each segment that begins below `until` and may have bodies.
-    pub(super) fn segments(&self, until: u64) -> impl Iterator<Item = Range<u64>> + use<> {
+    pub(crate) fn segments(&self, until: u64) -> impl Iterator<Item = Range<u64>> + use<> {
         let end = self.head.seq + 1;
         let finished = self.finished.clone();
         let first = next_segment(&finished, 0);
@@ -200,7 +200,7 @@ impl LogSurvey<'_> {
     }
 
     /// Returns the totals of all stored bodies, and their earliest event time.
-    pub(super) fn total(&mut self) -> (Amount, Timestamp) {
+    pub(crate) fn total(&mut self) -> (Amount, Timestamp) {
         let mut total = Amount::default();
         let mut first = Timestamp::MAX;
         for seqs in self.segments(u64::MAX) {
@@ -212,7 +212,7 @@ impl LogSurvey<'_> {
     }
 
     /// Returns the summary of a segment, which is made anew if its bodies have changed.
-    pub(super) fn summary(&mut self, seqs: &Range<u64>) -> &Segment {
+    pub(crate) fn summary(&mut self, seqs: &Range<u64>) -> &Segment {
         let counts = self.counts(seqs);
         let now = self.guards.now();
         let is_current = match self.segments.0.get_mut(&seqs.start) {
@@ -239,7 +239,7 @@ impl LogSurvey<'_> {
     }
 
     /// Reads the bodies of a segment from their headers.
-    pub(super) fn bodies(&self, seqs: &Range<u64>) -> Vec<Body> {
+    pub(crate) fn bodies(&self, seqs: &Range<u64>) -> Vec<Body> {
         let protected = self.segments.0.get(&seqs.start).map(|segment| &segment.protected);
         let unfinished = ranges::subtract(std::slice::from_ref(seqs), &self.finished);
         let body = |seq: u64| {
@@ -261,7 +261,7 @@ impl LogSurvey<'_> {
     }
 
     /// Records the summary of a segment with these bodies.
-    pub(super) fn summarize(&mut self, seqs: &Range<u64>, bodies: &[Body]) {
+    pub(crate) fn summarize(&mut self, seqs: &Range<u64>, bodies: &[Body]) {
         let mut protected = self.segments.0.remove(&seqs.start).map(|old| old.protected).unwrap_or_default();
         protected.retain(|seq, _| ranges::containing(&self.finished, *seq).is_none());
         let stored = || bodies.iter().filter(|body| body.presence == Presence::Stored);
@@ -284,7 +284,7 @@ impl LogSurvey<'_> {
     }
 
     /// Checks whether a guard protects a body of a summarized segment, and remembers it if so.
-    pub(super) fn check_guards(&mut self, body: &mut Body) {
+    pub(crate) fn check_guards(&mut self, body: &mut Body) {
         if body.is_protected {
             return;
         }
@@ -323,7 +323,7 @@ impl LogSurvey<'_> {
     }
 
     /// Returns the numbering with which a body of metrics stays or goes.
-    pub(super) fn numbering(&mut self, body: &Body) -> Option<&Numbering> {
+    pub(crate) fn numbering(&mut self, body: &Body) -> Option<&Numbering> {
         if self.class != Class::Metrics || body.presence != Presence::Stored {
             return None;
         }
@@ -335,7 +335,7 @@ impl LogSurvey<'_> {
     }
 
     /// Whether a body has metrics of this node that are only in cold storage.
-    pub(super) fn is_archived_metrics(&self, body: &Body) -> bool {
+    pub(crate) fn is_archived_metrics(&self, body: &Body) -> bool {
         let is_archived = ranges::containing(&self.archived, body.info.seq).is_some();
         self.class == Class::Metrics && body.presence == Presence::Dropped && is_archived
     }
@@ -348,7 +348,7 @@ impl LogSurvey<'_> {
     }
 
     /// Returns the protections of the bodies that were due for deletion.
-    pub(super) fn protections(&self) -> impl Iterator<Item = &Protection> {
+    pub(crate) fn protections(&self) -> impl Iterator<Item = &Protection> {
         self.segments.0.values().flat_map(|segment| segment.protected.values())
     }
 }

@@ -2,28 +2,21 @@
 
 use std::collections::BTreeMap;
 
+use crate::rules::Rules;
 use vigil_crdt::LogStore;
-use vigil_crdt::control::Control;
-use vigil_model::{Class, ClassSet, NodeId};
-use vigil_settings::retention_rules::Rules;
+use vigil_model::{Class, ClassSet, NodeId, Timestamp};
 
 use super::guards::Guards;
 use super::survey::Survey;
-use crate::base::clock;
 
 /// Has a survey of its own, so that it neither waits for a retention pass nor holds one up.
 #[derive(Default)]
-pub(crate) struct Volumes(Survey);
+pub struct Volumes(Survey);
 
 impl Volumes {
     /// Returns the uncompressed bytes on this disk, by class and author. The first call reads all their headers.
-    pub(crate) fn measure(
-        &mut self,
-        store: &dyn LogStore,
-        control: &Control,
-        classes: ClassSet,
-    ) -> BTreeMap<(Class, NodeId), u64> {
-        let guards = Guards::new(&Rules::default(), control, store, clock::now());
+    pub fn measure(&mut self, store: &dyn LogStore, classes: ClassSet) -> BTreeMap<(Class, NodeId), u64> {
+        let guards = Guards::new(&Rules::default(), &[], Timestamp::MIN);
         let mut volumes = BTreeMap::new();
         for head in &store.log_heads() {
             for class in classes.iter() {

@@ -11,22 +11,22 @@ const PAGE: usize = 256;
 
 /// Metadata of one body, from its block header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct BodyInfo {
-    pub(crate) seq: u64,
+pub struct BodyInfo {
+    pub seq: u64,
     /// The earliest event time in the body.
-    pub(crate) first: Timestamp,
+    pub first: Timestamp,
     /// The latest event time in the body.
-    pub(crate) last: Timestamp,
+    pub last: Timestamp,
     /// When its block was sealed.
-    pub(crate) sealed: Timestamp,
+    pub sealed: Timestamp,
     /// Number of records.
-    pub(crate) records: u64,
+    pub records: u64,
     /// Uncompressed size of the records in bytes.
-    pub(crate) bytes: u64,
+    pub bytes: u64,
 }
 
 impl BodyInfo {
-    fn of(header: &Header, class: Class) -> Option<BodyInfo> {
+    pub fn of(header: &Header, class: Class) -> Option<BodyInfo> {
         let body = header.body(class)?;
         Some(BodyInfo {
             seq: header.seq,
@@ -45,7 +45,7 @@ impl BodyInfo {
 
     /// Reads a body's metadata; `None` if the block has no body of the class. If the header is unreadable, the next
     /// readable one tells how old the block is at least.
-    pub(crate) fn read(store: &dyn LogStore, head: &LogHead, class: Class, seq: u64) -> Option<BodyInfo> {
+    pub fn read(store: &dyn LogStore, head: &LogHead, class: Class, seq: u64) -> Option<BodyInfo> {
         let header = |seq| store.header(BlockRef { log: head.number, seq }).ok().flatten();
         if let Some(signed) = header(seq) {
             return BodyInfo::of(&signed.header, class);
@@ -60,13 +60,13 @@ impl BodyInfo {
 
     /// Returns the time from which the body ages: that of its newest event, but no later than its arrival. A sender's
     /// clock thus cannot keep events for longer than the rules say.
-    pub(crate) fn aged_from(&self) -> Timestamp {
+    pub fn aged_from(&self) -> Timestamp {
         self.last.min(self.sealed)
     }
 }
 
 /// A paging iterator over bodies.
-pub(crate) struct Bodies<'a> {
+pub struct Bodies<'a> {
     store: &'a dyn LogStore,
     log: LogNumber,
     class: Class,
@@ -77,7 +77,7 @@ pub(crate) struct Bodies<'a> {
 
 impl<'a> Bodies<'a> {
     /// Iterates over a class of a log, starting at seq `from`.
-    pub(crate) fn from(store: &'a dyn LogStore, log: LogNumber, class: Class, from: u64) -> Bodies<'a> {
+    pub fn from(store: &'a dyn LogStore, log: LogNumber, class: Class, from: u64) -> Bodies<'a> {
         Bodies { store, log, class, page: VecDeque::new(), from, done: false }
     }
 
@@ -105,15 +105,19 @@ impl<'a> Bodies<'a> {
 
 /// The bodies within `seqs` that have arrived, dropped ones included. Only headers are read, so a damaged body counts
 /// too.
-pub(crate) fn listed(
-    store: &dyn LogStore,
-    head: &LogHead,
-    class: Class,
-    seqs: Range<u64>,
-) -> impl Iterator<Item = BodyInfo> {
+pub fn listed(store: &dyn LogStore, head: &LogHead, class: Class, seqs: Range<u64>) -> impl Iterator<Item = BodyInfo> {
     let absent = ranges::union(&head.missing[usize::from(class.number())], &store.pruned(head.number).ranges());
     let arrived = without(seqs.start..seqs.end.min(head.seq + 1), &absent);
     arrived.filter_map(move |seq| BodyInfo::of(&store.header(BlockRef { log: head.number, seq }).ok()??.header, class))
+}
+
+/// Whether one of these blocks has a body of the class, or neither a readable header nor a waiver.
+pub(crate) fn may_list_body(store: &dyn LogStore, log: LogNumber, class: Class, seqs: &[Range<u64>]) -> bool {
+    let unwaived = ranges::subtract(seqs, &store.pruned(log).waived());
+    unwaived.into_iter().flatten().any(|seq| match store.header(BlockRef { log, seq }) {
+        Ok(Some(signed)) => signed.header.body(class).is_some(),
+        Ok(None) | Err(_) => true,
+    })
 }
 
 fn without(seqs: Range<u64>, taken: &[Range<u64>]) -> impl Iterator<Item = u64> + use<> {
@@ -135,6 +139,6 @@ impl Iterator for Bodies<'_> {
 }
 
 /// Returns the first seq from which bodies of a class are retained.
-pub(crate) fn floor(head: &LogHead, class: Class) -> u64 {
+pub fn floor(head: &LogHead, class: Class) -> u64 {
     head.dropped.get(&class).map_or(0, |dropped| dropped.floor)
 }

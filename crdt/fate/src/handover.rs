@@ -10,7 +10,8 @@ use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, Timestamp};
 use vigil_node::BodyRanges;
 
-use crate::crdt::retention::{Bodies, BodyInfo, Numberings};
+use crate::bodies::{Bodies, BodyInfo};
+use crate::numberings::Numberings;
 
 /// Bodies chosen in one pass; the next takes more.
 const BODIES_MAX: usize = 16 * 1024;
@@ -21,7 +22,7 @@ const AGE_SLACK: u32 = 20;
 const RAW_BYTES_PER_EXCESS_BYTE: u64 = 2;
 
 /// The bodies that may go.
-pub(super) struct Choice<'a> {
+pub struct HandoverChoice<'a> {
     store: &'a dyn LogStore,
     now: Timestamp,
     surplus: Vec<Surplus>,
@@ -35,9 +36,9 @@ struct Surplus {
     seqs: Ranges,
 }
 
-impl<'a> Choice<'a> {
-    pub(super) fn new(store: &'a dyn LogStore, surplus: Vec<BodyRanges>, now: Timestamp) -> Choice<'a> {
-        let mut choice = Choice { store, now, surplus: Vec::new() };
+impl<'a> HandoverChoice<'a> {
+    pub fn new(store: &'a dyn LogStore, surplus: Vec<BodyRanges>, now: Timestamp) -> HandoverChoice<'a> {
+        let mut choice = HandoverChoice { store, now, surplus: Vec::new() };
         let records = store.record_counts();
         for BodyRanges { log, class, mut seqs } in surplus {
             let Some(head) = store.log_head(&log).filter(|_| records[usize::from(class.number())] > 0) else {
@@ -52,7 +53,7 @@ impl<'a> Choice<'a> {
     }
 
     /// Chooses everything, on a node that fetches no more of these logs.
-    pub(super) fn all(&self) -> Vec<BodyRanges> {
+    pub fn all(&self) -> Vec<BodyRanges> {
         let all_of = |surplus: &Surplus| {
             let is_last = |seqs: &Range<u64>| !self.has_body(&surplus.head, surplus.class, &(seqs.end..u64::MAX));
             let cut = |seqs: &Range<u64>| if is_last(seqs) { seqs.clone() } else { self.whole(surplus, seqs) };
@@ -62,7 +63,7 @@ impl<'a> Choice<'a> {
     }
 
     /// Chooses the bodies beyond an age, and further ones, oldest first, to free `excess` bytes.
-    pub(super) fn oldest(&self, age: Option<Duration>, excess: u64) -> Vec<BodyRanges> {
+    pub fn oldest(&self, age: Option<Duration>, excess: u64) -> Vec<BodyRanges> {
         if age.is_none() && excess == 0 {
             return Vec::new();
         }

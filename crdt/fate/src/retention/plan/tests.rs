@@ -3,17 +3,16 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use crate::rules::{KeepRule, Rules};
 use proptest::prelude::*;
-use vigil_crdt::control::Control;
 use vigil_crdt::memory::{MemoryDisk, MemoryStore};
-use vigil_crdt::testing::{Author, CLUSTER};
+use vigil_crdt::testing::Author;
 use vigil_crdt::{Commit, Deletion, LogHead, LogStore};
 use vigil_model::{Class, RecordBuilder, Records, Timestamp, Value};
-use vigil_settings::retention_rules::{KeepRule, Rules};
 
 use super::*;
-use crate::crdt::retention::guards::Guards;
-use crate::crdt::retention::survey::Survey;
+use crate::retention::guards::Guards;
+use crate::retention::survey::Survey;
 
 /// One block: how many seconds before the log was written its only event is dated, and whether a rule keeps it.
 #[derive(Clone, Copy, Debug)]
@@ -48,9 +47,9 @@ fn stored(blocks: &[Block]) -> (MemoryStore, Timestamp) {
     (store, start)
 }
 
-fn guards(store: &MemoryStore, now: Timestamp) -> Guards {
+fn guards(now: Timestamp) -> Guards {
     let keep = KeepRule { name: "k".to_owned(), filter: "keep:yes".to_owned(), age: Duration::from_secs(1 << 30) };
-    Guards::new(&Rules { keep: vec![keep], ..Rules::default() }, &Control::new(CLUSTER), store, now)
+    Guards::new(&Rules { keep: vec![keep], ..Rules::default() }, &[], now)
 }
 
 fn head(store: &MemoryStore) -> LogHead {
@@ -66,7 +65,7 @@ fn delete(store: &MemoryStore, selection: &Selection) {
 }
 
 fn expire(store: &MemoryStore, survey: &mut Survey, cutoff: Cutoff, now: Timestamp) -> Selection {
-    let guards = guards(store, now);
+    let guards = guards(now);
     let head = head(store);
     let mut log = survey.open(store, &guards, &head, Class::Logs, None);
     let selection = expired(&mut log, cutoff, &[], GuardCheck::Full, &|| false);
@@ -101,7 +100,7 @@ proptest! {
         let (store, now) = stored(&blocks);
         let mut survey = Survey::default();
         for count in counts {
-            let guards = guards(&store, now);
+            let guards = guards(now);
             let head = head(&store);
             let mut log = survey.open(&store, &guards, &head, Class::Logs, None);
             let total = log.total().0;
