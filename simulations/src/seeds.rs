@@ -220,6 +220,6 @@ mod tests {
     fn regression_seeds_name_their_world() {
         let kept: Vec<_> = regressions("# why\n269 torn\ncluster 15 lost\n\n").collect();
         assert_eq!(kept, [(World::Alone, 269), (World::Cluster, 15)]);
-        assert!(worlds(Some("moon")).is_err() && worlds(None).is_ok_and(|worlds| worlds.len() == 5));
+        assert!(worlds(Some("moon")).is_err() && worlds(None).is_ok_and(|worlds| worlds == World::ALL));
     }
 }
