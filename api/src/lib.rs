@@ -32,6 +32,6 @@ pub use compat::otlp_messages::span_as_otlp;
 pub use router::router;
 pub use routes::local_accounts::recovery::{Recovered, RecoveryOrder, RecoveryRefused};
 pub use routes::local_accounts::{FirstAdminError, create_first_admin};
-pub use server::tls::{GENERATED_CERTIFICATE, GENERATED_KEY, Tls, TlsError, TlsOptions, expiry};
+pub use server::tls::{Tls, TlsError, TlsOptions, expiry};
 pub use server::{ListenerOptions, Server, serve};
 pub use web::{Assets, EmbeddedFiles};

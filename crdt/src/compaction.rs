@@ -85,7 +85,7 @@ impl Survey<'_> {
         let with_records = obsolete.iter().filter(|place| place.log == head.log).map(|place| place.seq..place.seq + 1);
         let with_events = Class::ALL.into_iter().flat_map(|class| self.expired(&head.log, class).iter().cloned());
         let candidates = ranges::normalise(with_records.chain(with_events).collect());
-        let candidates = ranges::subtract(&candidates, &ranges::subtract(&candidates, &open));
+        let candidates = ranges::common(&candidates, &open);
         for seq in ranges::subtract(&candidates, &pruned.ranges()).into_iter().flatten() {
             let Some(header) = self.header(head, seq) else { continue };
             if header.sealed.time() >= self.cutoff || (self.is_stopping)() {

@@ -109,12 +109,11 @@ impl<E: Engine> KeyedStore<E> {
             // Only the ends are known. The events in between are taken to be no later than their arrival.
             Ok(None) | Err(_) => vec![body.first, body.last],
         };
-        for mut time in times {
-            if time > far_ahead {
-                dropped.cover_future(time);
-                time = signed.header.sealed.time();
-            }
-            dropped.cover(time, time);
+        // The body ages from its arrival, as its header says, even if the event that is far ahead has been erased.
+        let sealed = signed.header.sealed.time();
+        dropped.cover(sealed, sealed);
+        for time in times {
+            if time > far_ahead { dropped.cover_future(time) } else { dropped.cover(time, time) }
         }
     }
 

@@ -31,6 +31,7 @@ pub mod chain;
 pub mod compaction;
 pub mod control;
 pub mod engine;
+pub mod headers;
 pub mod memory;
 pub mod merkle;
 pub mod replica;

@@ -78,7 +78,7 @@ impl<E: Engine> KeyedStore<E> {
     fn with_dropped_bodies(&self, log: &LogId, seqs: &[Range<u64>]) -> Ranges {
         let Some((_, row)) = self.row(log) else { return Ranges::new() };
         let dropped = ranges::normalise(row.dropped.values().flat_map(|dropped| dropped.ranges()).collect());
-        ranges::subtract(seqs, &ranges::subtract(seqs, &dropped))
+        ranges::common(seqs, &dropped)
     }
 
     /// Returns the parts of `seqs` that may have headers to prune, in pieces that are quick to read.

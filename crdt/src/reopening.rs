@@ -77,6 +77,9 @@ impl Dropped {
     }
 
     /// Takes `seqs` out of the deleted ones, when the last local sequence number is `local_seq`.
+    ///
+    /// The rest then counts as deleted by a rule, so the caller must pass all early ones that are neither marked nor in
+    /// cold storage. If those kept `is_early_above` set, later deletions by a rule would be fetched again without end.
     fn reopen(&mut self, seqs: &[Range<u64>], local_seq: u64) {
         let mut reopened = match self.reopened.take() {
             Some(earlier) => Arc::unwrap_or_clone(earlier),
@@ -111,7 +114,7 @@ impl<E: Engine> KeyedStore<E> {
         self.heal(&mut writing)?;
         let Some((number, mut row)) = self.row(log) else { return Ok(()) };
         let Some(mut dropped) = row.dropped.get(&class).cloned() else { return Ok(()) };
-        let seqs = ranges::subtract(seqs, &ranges::subtract(seqs, &dropped.ranges()));
+        let seqs = ranges::common(seqs, &dropped.ranges());
         if seqs.is_empty() {
             return Ok(());
         }

@@ -1,4 +1,5 @@
-//! Tests that a result keeps the rows whose bodies reach the disk while it is being read from cold storage.
+//! Tests that a result keeps the rows whose bodies reach the disk while it is being read from cold storage, and
+//! that a bucket which hangs is noticed.
 
 use std::io::Write;
 use std::net::{TcpListener, TcpStream};
@@ -126,4 +127,18 @@ fn a_page_has_the_rows_that_arrive_on_the_disk_during_their_download() {
     bucket.gate.opened.set(()).expect("it is opened once");
     let page = query.join().expect("the query ends");
     assert_eq!(rows(&page), EVENTS, "complete: {}, missing: {}", page["complete"], page["missing"]);
+}
+
+#[test]
+fn a_bucket_that_never_answers_is_a_problem_of_the_node() {
+    let silent = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let endpoint = format!("http://{}", silent.local_addr().expect("bound"));
+    let mut cluster = Cluster::with_settings(&[("a", "")]);
+    let site = &mut cluster.sites[0];
+    site.set("AWS_ACCESS_KEY_ID", "key");
+    site.set("AWS_SECRET_ACCESS_KEY", "secret");
+    site.restart_with_settings(&format!("archive: {{to: 's3://bucket', endpoint: '{endpoint}', region: us-east-1}}"));
+    let get = |site: &Site, path| site.client().get(path, &[]).expect("reachable").json();
+    site.wait("it says so", |site| get(site, "/v1/archive")["problem"] == "the store does not answer");
+    assert_eq!(get(site, "/v1/status")["problems"][0]["rule"], "vigil.member.cold_storage");
 }

@@ -79,6 +79,46 @@ fn lines_that_a_peer_returns_are_not_stored_again() {
 }
 
 #[test]
+fn a_source_that_starts_at_the_end_after_a_restore_says_so() {
+    let logs = tempfile::tempdir().unwrap();
+    let mut cluster = Cluster::with_settings(&[("a", "")]);
+    let site = &mut cluster.sites[0];
+    let backup = back_up(site);
+    let file = logs.path().join("app.log");
+    site.restart_with_settings(&following(&file).replace("input: file", "input: file, from_end: true"));
+    let warnings = |site: &Site| command(site, &["status"], 0)["warnings"].to_string();
+    assert!(!warnings(site).contains("from_end"));
+    restore(site, &backup);
+    assert!(warnings(site).contains("source `app` is newer than the backup"), "{}", warnings(site));
+}
+
+#[test]
+fn a_member_that_forgot_its_cluster_brings_the_events_that_it_took_meanwhile() {
+    let mut cluster = Cluster::apart(2, &[]);
+    let before_the_join = back_up(&cluster.sites[1]);
+    cluster.sites[1].join_by(&cluster.sites[0].invite());
+    cluster.sites[1].client().ingest(&events(0..10, "member"));
+    cluster.wait_in_step();
+
+    restore(&mut cluster.sites[1], &before_the_join);
+    cluster.sites[1].client().ingest(&events(0..7, "alone"));
+    cluster.sites[1].join_by(&cluster.sites[0].invite());
+    cluster.running().for_each(|site| site.wait_equal(17, |site| site.client().count("*")));
+
+    // The same with nothing but its key.
+    let site = &mut cluster.sites[1];
+    site.stop();
+    let key = std::fs::read(site.dir.join("node.key")).unwrap();
+    std::fs::remove_dir_all(&site.dir).unwrap();
+    std::fs::create_dir(&site.dir).unwrap();
+    std::fs::write(site.dir.join("node.key"), key).unwrap();
+    site.start();
+    site.client().ingest(&events(0..3, "again"));
+    cluster.sites[1].join_by(&cluster.sites[0].invite());
+    cluster.running().for_each(|site| site.wait_equal(20, |site| site.client().count("*")));
+}
+
+#[test]
 fn a_tail_gets_all_that_a_restored_node_has_stored_since() {
     for names in [&["a"][..], &["a", "b"]] {
         let mut cluster = Cluster::with_settings(&Vec::from_iter(names.iter().map(|name| (*name, ""))));
@@ -107,7 +147,7 @@ fn every_file_of_a_node_is_in_the_registry() {
     let mut cluster = Cluster::with_settings(&[("a", &settings), ("b", "")]);
     append(&cluster.sites[0], &file, 0..5);
     command(&cluster.sites[0], &["privacy", "erase", "--where", "n1", "--reason", "asked", "--yes", "--wait"], 0);
-    cluster.sites.iter_mut().for_each(|site| site.set("RUST_LOG", "warn,vigil_runtime::crdt::backup=info"));
+    cluster.sites.iter_mut().for_each(|site| site.set("RUST_LOG", "warn,vigil_backup=info"));
     cluster.sites[0].restart_with_settings(&following(&file));
     cluster.sites[1].restart_with_settings("");
     cluster.running().for_each(|site| drop(back_up(site)));
@@ -118,9 +158,29 @@ fn every_file_of_a_node_is_in_the_registry() {
     cluster.sites[0].wait("the file is named", |site| site.node().printed().contains(UNKNOWN));
 }
 
+fn keeping(age: &str) -> String {
+    format!("retention: {{grace: 0s, logs: {{age: {age}}}}}")
+}
+
+#[test]
+fn events_that_an_edge_node_still_has_come_back_to_the_head_office() {
+    let mut cluster = Cluster::asking_members(&[("office", &keeping("90d")), ("edge", "profile: edge")]);
+    cluster.sites[1].client().ingest(&dated_events(0..100, "old", -20 * DAY_S));
+    let office = &mut cluster.sites[0];
+    office.wait_equal(100, |site| site.records_here("logs"));
+    let backup = back_up(office);
+    office.restart_with_settings(&keeping("9d"));
+    office.wait_equal(0, |site| site.records_here("logs"));
+    office.restart_with_settings(&keeping("90d"));
+    office.wait_equal(100, |site| site.client().count("case:old"));
+
+    assert_eq!(command(office, &["import", &backup], 6)["deleted_events"], 100);
+    assert_eq!(command(office, &["import", &backup, "--recover"], 0)["recovered_events"], 100);
+    assert_eq!([office.records_here("logs"), office.client().count("case:old")], [100; 2]);
+}
+
 #[test]
 fn events_that_expired_by_mistake_come_back_once_and_erased_ones_do_not() {
-    let keeping = |age: &str| format!("retention: {{grace: 0s, logs: {{age: {age}}}}}");
     let mut cluster = Cluster::asking_members(&[("a", &keeping("90d")), ("b", &keeping("90d"))]);
     let [a, b] = [0, 1].map(|n| cluster.sites[n].client());
     a.ingest(&dated_events(0..100, "old", -20 * DAY_S));
@@ -139,13 +199,22 @@ fn events_that_expired_by_mistake_come_back_once_and_erased_ones_do_not() {
     cluster.sites.iter_mut().for_each(|site| site.restart_with_settings(&keeping("90d")));
     assert_eq!(import(&cluster.sites[0], &[], 6)["deleted_events"], 145);
     assert_eq!(import(&cluster.sites[0], &["--recover"], 0)["recovered_events"], 145);
+    let erase = ["privacy", "erase", "--where", "case:old n:5", "--reason", "asked", "--yes", "--no-late", "--wait"];
+    command(&cluster.sites[0], &erase, 0);
+
+    // The notes of the recovery outlast the other audit events.
+    let forgetful = "retention: {grace: 0s, logs: {age: 90d}, audit: {age: 1s}}";
+    cluster.sites.iter_mut().for_each(|site| site.restart_with_settings(forgetful));
+    let query = [("q", "event.action:=backup.make"), ("class", "audit")];
+    let has_forgotten = |site: &Site| site.client().get("/v1/query", &query).unwrap().json()["rows"] == json!([]);
+    cluster.running().for_each(|site| site.wait("the backup's audit event has expired", has_forgotten));
     cluster.wait_in_step();
     let again = import(&cluster.sites[1], &["--recover"], 0);
     assert_eq!([&again["recovered_events"], &again["recovered_before"]], [&json!(0), &json!(145)]);
     for site in cluster.running() {
         assert_eq!(
-            ["case:old", "case:old n:<5", "case:recent"].map(|filter| site.client().count(filter)),
-            [145, 0, 10]
+            ["case:old", "case:old n:<6", "case:recent"].map(|filter| site.client().count(filter)),
+            [144, 0, 10]
         );
     }
 }

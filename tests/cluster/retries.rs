@@ -1,20 +1,25 @@
 //! Tests of requests that are repeated with their idempotency key at another member.
 
+use std::io::{Read, Write};
+use std::net::TcpStream;
+use std::time::Duration;
+
 use serde_json::Value;
-use vigil_tests::{Answer, Cluster, Release, Site, run, test_each_release};
+use vigil_tests::{Answer, Cluster, Release, Site, run, test_each_release, throughout};
 
 use crate::events;
 use crate::remote::metric;
 
 /// Enough for several blocks.
 const EVENTS: u64 = 2_500;
+const NDJSON: &str = "application/x-ndjson";
 const A: usize = 0;
 const B: usize = 1;
 const C: usize = 2;
 
 /// Sends events under the one key of these tests, and repeats that while the node is busy.
 fn send_of(site: &Site, host: &str, parameters: &str) -> Answer {
-    let headers = [("content-type", "application/x-ndjson"), ("idempotency-key", "batch-1")];
+    let headers = [("content-type", NDJSON), ("idempotency-key", "batch-1")];
     let (path, body) = (format!("/v1/ingest?{parameters}"), events(0..EVENTS, host));
     let post = |site: &Site| site.client().post(&path, &headers, body.as_bytes()).expect("reachable");
     let answer = site.wait_for("it is not busy", post, |answer| answer.status != 429);
@@ -63,6 +68,37 @@ fn a_retry_is_recognised_after_the_first_node_died_and_by_a_member_that_was_away
 
     let other_request = send_of(&cluster.sites[B], "db", "");
     assert_eq!((other_request.status, &other_request.json()["replayed"]), (200, &Value::Null));
+}
+
+#[test]
+fn a_request_that_waited_at_a_frozen_node_is_not_stored_after_its_retry() {
+    let cluster = Cluster::start(2);
+    send_of(&cluster.sites[B], "earlier", "");
+    let frozen = &cluster.sites[A];
+    frozen.wait("it follows the receipts", |site| metric(site, "vigil_receipts_copied_total") > 0);
+    // With many, some are sure to overtake the receipts.
+    let batches = || (0..30).map(|n| (format!("waiting-{n}"), events(n..n + 1, "web")));
+    let post_unanswered = |(key, body): (String, String)| {
+        let mut stream = TcpStream::connect(frozen.http()).expect("the kernel accepts it");
+        let head = format!("host: localhost\r\nconnection: close\r\ncontent-type: {NDJSON}\r\nidempotency-key: {key}");
+        let request = format!("POST /v1/ingest HTTP/1.1\r\n{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+        stream.write_all(request.as_bytes()).expect("it fits into the socket");
+        stream
+    };
+
+    frozen.node().signal("-STOP");
+    let waiting: Vec<TcpStream> = batches().map(post_unanswered).collect();
+    // The timeout of a proxy.
+    throughout(Duration::from_secs(3), "nothing is stored", || cluster.sites[B].records_here("logs") == EVENTS);
+    for (key, body) in batches() {
+        let headers = [("content-type", NDJSON), ("idempotency-key", &key)];
+        let retry = |site: &Site| site.client().post("/v1/ingest", &headers, body.as_bytes()).expect("reachable");
+        cluster.sites[B].wait("the retry is stored", |site| retry(site).status == 200);
+    }
+    frozen.node().signal("-CONT");
+    waiting.into_iter().for_each(|mut stream| assert!(stream.read_to_end(&mut Vec::new()).expect("an answer") > 0));
+    cluster.wait_in_step();
+    cluster.running().for_each(|site| assert_eq!(site.client().count("host:web"), 30));
 }
 
 #[test]

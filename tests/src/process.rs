@@ -205,6 +205,11 @@ impl NodeProcess {
         std::fs::read_to_string(&self.log).unwrap_or_default()
     }
 
+    /// Sends a signal, such as `-STOP`.
+    pub fn signal(&self, signal: &str) {
+        Command::new("kill").args([signal, &self.pid().to_string()]).status().expect("kill exists");
+    }
+
     /// Kills the process. No signal handler runs.
     pub fn kill(mut self) {
         self.child.kill().expect("a child can be killed");
@@ -214,8 +219,7 @@ impl NodeProcess {
     /// Stops it gracefully, and waits until the other nodes have settled. Panics if it takes longer than promised.
     #[track_caller]
     pub fn stop(self) -> Exit {
-        let pid = self.child.id().to_string();
-        Command::new("kill").args(["-TERM", &pid]).status().expect("kill exists");
+        self.signal("-TERM");
         let signalled = Instant::now();
         let exit = self.ended();
         let took = signalled.elapsed();

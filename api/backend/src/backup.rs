@@ -258,12 +258,16 @@ pub struct Imported {
     /// keep them. `recover=true` stores them again.
     #[serde(default)]
     pub deleted_events: u64,
-    /// Deleted events that this import has stored again, as new events.
+    /// Deleted events that this import has stored again. They are new events, unless a member still held them.
     #[serde(default)]
     pub recovered_events: u64,
     /// Deleted events that were left out because an earlier import has stored them again.
     #[serde(default)]
     pub recovered_before: u64,
+    /// Deleted events that were left out because another member still holds them, and this node does not keep copies of
+    /// them.
+    #[serde(default)]
+    pub events_elsewhere: u64,
     /// Deleted events that were left out because a member that cannot be asked may still hold them.
     #[serde(default)]
     pub undecided_events: u64,

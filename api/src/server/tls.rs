@@ -12,14 +12,10 @@ use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::version::TLS13;
 use vigil_backend::fingerprint;
+use vigil_data_dir::{TLS_CERTIFICATE_FILE, TLS_KEY_FILE};
 use vigil_os::Durability;
 use vigil_signin::sso::{AuthorityError, Sso};
 use x509_parser::prelude::{FromDer, X509Certificate};
-
-/// File name of a generated certificate within the directory of [`TlsOptions::Generated`].
-pub const GENERATED_CERTIFICATE: &str = "tls.crt";
-/// File name of its private key, which only the owner may read.
-pub const GENERATED_KEY: &str = "tls.key";
 
 /// Where the certificate comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -89,8 +85,8 @@ impl Tls {
         match options {
             TlsOptions::Files { cert, key } => Tls::of_files(cert, key, sso),
             TlsOptions::Generated { directory, names } => {
-                let cert = directory.join(GENERATED_CERTIFICATE);
-                let key = directory.join(GENERATED_KEY);
+                let cert = directory.join(TLS_CERTIFICATE_FILE);
+                let key = directory.join(TLS_KEY_FILE);
                 // The key is written first, so a certificate without a key was placed there manually.
                 let made = cert.try_exists().map_err(|error| unreadable(&cert, &error.to_string()))?;
                 if !made {

@@ -14,7 +14,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
-use vigil_api::{GENERATED_CERTIFICATE, GENERATED_KEY, HttpOptions, Stop, Stopper, Tls, TlsError, TlsOptions, serve};
+use vigil_api::{HttpOptions, Stop, Stopper, Tls, TlsError, TlsOptions, serve};
+use vigil_data_dir::{TLS_CERTIFICATE_FILE, TLS_KEY_FILE};
 
 use crate::client::options;
 use crate::fake::{Fake, Handle, Script};
@@ -36,7 +37,7 @@ impl Directory {
     }
 
     fn certificate(&self) -> CertificateDer<'static> {
-        CertificateDer::from_pem_file(self.0.join(GENERATED_CERTIFICATE)).expect("a certificate")
+        CertificateDer::from_pem_file(self.0.join(TLS_CERTIFICATE_FILE)).expect("a certificate")
     }
 }
 
@@ -179,7 +180,7 @@ fn a_certificate_is_made_once_and_its_key_is_nobodys() {
     assert_eq!(first.fingerprint(), vigil_backend::fingerprint(&directory.certificate()));
     assert_eq!(first.fingerprint().len(), 32 * 3 - 1);
     let mode = |name: &str| std::fs::metadata(directory.0.join(name)).expect("a file").permissions().mode() & 0o777;
-    assert_eq!(mode(GENERATED_KEY), 0o600);
+    assert_eq!(mode(TLS_KEY_FILE), 0o600);
     let again = directory.generated(&["other.lan"]).expect("read");
     assert_eq!(again.fingerprint(), first.fingerprint());
 }
@@ -198,8 +199,8 @@ fn files_that_will_not_do_are_named() {
     other.generated(&[]).expect("made");
     let open =
         |cert: PathBuf, key: PathBuf| Tls::open(&TlsOptions::Files { cert, key }).expect_err("refused").to_string();
-    let cert = directory.0.join(GENERATED_CERTIFICATE);
-    let key = directory.0.join(GENERATED_KEY);
+    let cert = directory.0.join(TLS_CERTIFICATE_FILE);
+    let key = directory.0.join(TLS_KEY_FILE);
     assert!(Tls::open(&TlsOptions::Files { cert: cert.clone(), key: key.clone() }).is_ok());
     let missing = open(directory.0.join("none.crt"), key.clone());
     assert!(missing.contains("none.crt") && missing.ends_with("it should hold a certificate in PEM"), "{missing}");
@@ -207,10 +208,10 @@ fn files_that_will_not_do_are_named() {
     assert!(swapped.contains("no certificate was found"), "{swapped}");
     let no_key = open(cert.clone(), cert.clone());
     assert!(no_key.ends_with("it should hold a private key in PEM"), "{no_key}");
-    let strangers = open(cert, other.0.join(GENERATED_KEY));
+    let strangers = open(cert, other.0.join(TLS_KEY_FILE));
     assert!(strangers.contains("cannot be used together"), "{strangers}");
     assert!(other.generated(&[]).is_ok());
-    std::fs::remove_file(other.0.join(GENERATED_CERTIFICATE)).expect("there");
+    std::fs::remove_file(other.0.join(TLS_CERTIFICATE_FILE)).expect("there");
     let names = other.generated(&["not a name\u{e9}"]).expect_err("refused").to_string();
     assert!(names.contains("no certificate can be made for"), "{names}");
 }

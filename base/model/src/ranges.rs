@@ -25,6 +25,11 @@ pub fn subtract(all: &[Range<u64>], taken: &[Range<u64>]) -> Ranges {
     left
 }
 
+/// Returns the numbers that are in both `a` and `b`, which must be ascending.
+pub fn common(a: &[Range<u64>], b: &[Range<u64>]) -> Ranges {
+    subtract(a, &subtract(a, b))
+}
+
 /// Returns the numbers that are in `a` or in `b`.
 pub fn union(a: &[Range<u64>], b: &[Range<u64>]) -> Ranges {
     normalise([a, b].concat())

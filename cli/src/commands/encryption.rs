@@ -5,8 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use vigil_client::{Exit, Failure};
-use vigil_runtime::RunError;
-use vigil_runtime::encryption::{KeyRing, MasterKey};
+use vigil_encryption::{EncryptionError, KeyRing, MasterKey};
 
 use crate::Context;
 use crate::args::template;
@@ -97,6 +96,6 @@ fn read(path: &Path) -> Result<MasterKey, Failure> {
     MasterKey::read(path).map_err(|error| failure(&error))
 }
 
-fn failure(error: &RunError) -> Failure {
+fn failure(error: &EncryptionError) -> Failure {
     Failure::new(Exit::Config, error.to_string())
 }

@@ -80,7 +80,10 @@ pub(crate) fn run(context: &Context, args: &JoinArgs) -> Result<Exit, Failure> {
         None => (client, Some(Instant::now() + INTRODUCED_WITHIN)),
     };
     come_back(&client, &status.cluster, introduced_by, back_by)?;
-    sync::until(context, client, None, until)
+    Ok(match sync::until(context, client, None, until)? {
+        sync::Progress::InSync | sync::Progress::WithoutHolder => Exit::Ok,
+        sync::Progress::Behind => Exit::Partial,
+    })
 }
 
 fn target(text: &str) -> Result<String, Failure> {

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use serde::Deserialize;
 use serde_json::json;
-use vigil_backend::{HolderCheck, Missing};
+use vigil_backend::{HolderCheck, Missing, MissingKind};
 use vigil_client::{Client, Exit, Failure, read_json};
 
 use crate::args::template;
@@ -37,12 +37,26 @@ pub(crate) struct SyncArgs {
     wait: bool,
 }
 
-/// Starts a round. With `--wait`, exits with 0 only when in sync.
+/// How far a node has got.
+pub(super) enum Progress {
+    InSync,
+    Behind,
+    /// There is nothing left to fetch, but no member answers for some of the events that the node lacks.
+    WithoutHolder,
+}
+
+/// Starts a round. With `--wait`, exits with 0 only when in sync, and when a member answers for every event.
 pub(crate) fn run(context: &Context, args: &SyncArgs) -> Result<Exit, Failure> {
     let client = context.client()?;
     interrupt::watch(|| {});
     match args.wait {
-        true => until(context, client, args.peer.as_deref(), Instant::now() + context.global.timeout),
+        true => {
+            let deadline = Instant::now() + context.global.timeout;
+            Ok(match until(context, client, args.peer.as_deref(), deadline)? {
+                Progress::InSync => Exit::Ok,
+                Progress::Behind | Progress::WithoutHolder => Exit::Partial,
+            })
+        }
         false => {
             let bytes = ask(&client, args.peer.as_deref(), Duration::ZERO)?;
             report(context, &bytes, &read_json(&bytes)?)?;
@@ -52,7 +66,12 @@ pub(crate) fn run(context: &Context, args: &SyncArgs) -> Result<Exit, Failure> {
 }
 
 /// Waits until in sync or until the deadline, then reports what is still missing.
-pub(super) fn until(context: &Context, client: Client, peer: Option<&str>, until: Instant) -> Result<Exit, Failure> {
+pub(super) fn until(
+    context: &Context,
+    client: Client,
+    peer: Option<&str>,
+    until: Instant,
+) -> Result<Progress, Failure> {
     let client = client.with_timeout(REQUEST_MOST + MARGIN);
     loop {
         let left = until.saturating_duration_since(Instant::now());
@@ -62,7 +81,7 @@ pub(super) fn until(context: &Context, client: Client, peer: Option<&str>, until
                 let done = synced.is_done(peer.is_some());
                 if done || left <= REQUEST_MOST {
                     report(context, &bytes, &synced)?;
-                    return Ok(if done { Exit::Ok } else { Exit::Partial });
+                    return Ok(if done { synced.when_done() } else { Progress::Behind });
                 }
             }
             Err(failure) if left <= PAUSE || !passes(&failure) => return Err(failure),
@@ -123,6 +142,11 @@ struct Synced {
 }
 
 impl Synced {
+    fn when_done(&self) -> Progress {
+        let mut unanswered = self.holders.iter().flat_map(|holders| &holders.missing);
+        if unanswered.any(|it| it.kind == MissingKind::NoHolder) { Progress::WithoutHolder } else { Progress::InSync }
+    }
+
     /// Returns whether nothing is missing that a connected member has. A member requested by name must be connected.
     fn is_done(&self, named: bool) -> bool {
         self.missing.is_empty() || (!named && self.connected > 0 && self.missing.iter().all(Missing::is_offline))

@@ -112,7 +112,7 @@ pub fn listed(store: &dyn LogStore, head: &LogHead, class: Class, seqs: Range<u6
 }
 
 /// Whether one of these blocks has a body of the class, or neither a readable header nor a waiver.
-pub(crate) fn may_list_body(store: &dyn LogStore, log: LogNumber, class: Class, seqs: &[Range<u64>]) -> bool {
+pub fn may_list_body(store: &dyn LogStore, log: LogNumber, class: Class, seqs: &[Range<u64>]) -> bool {
     let unwaived = ranges::subtract(seqs, &store.pruned(log).waived());
     unwaived.into_iter().flatten().any(|seq| match store.header(BlockRef { log, seq }) {
         Ok(Some(signed)) => signed.header.body(class).is_some(),

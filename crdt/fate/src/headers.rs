@@ -9,14 +9,15 @@ use vigil_crdt::control::Control;
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, LogId, NodeId};
 
-use crate::common;
 use crate::fates::{Fate, Replica};
 
 /// Returns the bodies that have expired on all members, and whose headers nobody needs for their sake.
 pub fn waivable(replica: &Replica<'_>) -> BTreeMap<(LogId, Class), Ranges> {
     let Replica { control, memory, me, .. } = *replica;
     let mut expired: BTreeMap<(LogId, Class), Ranges> = BTreeMap::new();
-    for (class, portion) in replica.all_deleted().filter(|(_, portion)| portion.fate == Fate::Expired) {
+    for (class, portion) in
+        replica.deleted(|_, _, _| true).into_iter().filter(|(_, portion)| portion.fate == Fate::Expired)
+    {
         let seqs = expired.entry((portion.log, class)).or_default();
         *seqs = ranges::union(seqs, &portion.seqs);
     }
@@ -29,7 +30,7 @@ pub fn waivable(replica: &Replica<'_>) -> BTreeMap<(LogId, Class), Ranges> {
         // its former cluster tell what an adopted log has in cold storage.
         let awaits_mark = log.node == me && memory.policy.max_age_ms.contains_key(class);
         if awaits_mark || control.adopted(log).is_some() {
-            *seqs = common(seqs, &control.expired(log, *class));
+            *seqs = ranges::common(seqs, &control.expired(log, *class));
         }
     }
     expired

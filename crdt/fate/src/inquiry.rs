@@ -95,8 +95,8 @@ impl Tally {
 }
 
 impl Replica<'_> {
-    /// Returns the missing bodies that have an age. `fetched` gives the classes that this node fetches
-    /// of an author.
+    /// Returns the missing bodies that may be gone everywhere. `fetched` gives the classes that this node fetches of an
+    /// author.
     ///
     /// Retention leaves a missing body alone if a guard might protect it, until its author's mark arrives. That may take
     /// hours, and a removed or restricted author writes none. A restored node may be the author itself.
@@ -110,9 +110,6 @@ impl Replica<'_> {
             let log = head.log;
             for class in fetched(&log.node).common(WITH_EVENTS).iter() {
                 let missing = &head.missing[usize::from(class.number())];
-                if missing.is_empty() || self.control.ageing_policy(&log.node, class).is_none() {
-                    continue;
-                }
                 let seqs = ranges::subtract(missing, &self.control.archived(&log, class));
                 if !seqs.is_empty() {
                     awaited.push(BodyRanges { log, class, seqs });
@@ -122,9 +119,17 @@ impl Replica<'_> {
         awaited
     }
 
-    /// Returns those of the awaited bodies that this node may stop waiting for, once they are past their age. One that may
-    /// have been protected must have been deleted by a rule on some member; otherwise it counts as lost.
-    pub fn hopeless(&self, log: LogId, class: Class, unheld: &Unheld) -> BodyRanges {
+    /// Returns those of the awaited bodies that this node should stop waiting for. It reads headers.
+    pub fn to_give_up(&self, log: LogId, class: Class, unheld: &Unheld) -> Ranges {
+        // A size limit leaves no mark, and gossip may report only some of the gaps that it has left.
+        let by_author = unheld.deleted_by.get(&log.node).map(|deleted| ranges::common(&unheld.seqs, deleted));
+        let expired = self.past_their_age(&self.hopeless(log, class, unheld));
+        ranges::union(&expired, &by_author.unwrap_or_default())
+    }
+
+    /// Returns those that may be given up once they are past their age. One that may have been protected must have been
+    /// deleted by a rule on some member; otherwise it counts as lost.
+    fn hopeless(&self, log: LogId, class: Class, unheld: &Unheld) -> BodyRanges {
         let own_rules = self.memory.policy.keep_rules;
         let has_own_rules = |member| self.control.storage_policy(member).is_some_and(|it| it.keep_rules == own_rules);
         let seqs = if log.node == self.me && own_rules != 0 && !self.control.full_members().all(has_own_rules) {
@@ -145,10 +150,13 @@ impl Replica<'_> {
     }
 
     /// Returns the seqs of those bodies that are past their age, by their headers. One whose header is damaged is not.
-    pub fn past_their_age(&self, BodyRanges { log, class, seqs }: &BodyRanges) -> Ranges {
+    fn past_their_age(&self, BodyRanges { log, class, seqs }: &BodyRanges) -> Ranges {
         let Some(number) = self.store.log_number(log) else { return Ranges::new() };
         let ageing = Ageing::of(self.control, &log.node, *class, self.now);
         let mut expired: Ranges = Vec::new();
+        if !ageing.has_rule() {
+            return expired;
+        }
         for seq in ranges::subtract(seqs, &self.store.pruned(number).ranges()).into_iter().flatten().take(HEADERS_MAX) {
             let Ok(Some(signed)) = self.store.header(BlockRef { log: number, seq }) else { continue };
             let is_past_age = ageing.is_past_age(&signed.header);

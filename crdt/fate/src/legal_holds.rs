@@ -14,9 +14,7 @@ use vigil_query::Permission;
 pub struct LegalHolds(Vec<LegalHold>);
 
 struct LegalHold {
-    from: Option<Timestamp>,
-    to: Option<Timestamp>,
-    classes: ClassSet,
+    hold: Hold,
     /// The filter; `None` if it is unreadable on this node, in which case the hold protects everything.
     filter: Option<Permission>,
     /// What the filter asks of the labels of a series.
@@ -36,8 +34,8 @@ impl LegalHolds {
     /// Returns whether a hold may cover this class within this inclusive time range, without reading any record.
     pub fn may_keep(&self, class: Class, first: Timestamp, last: Timestamp) -> bool {
         // A definition has the time of its arrival, and may serve samples of any time.
-        let may_define = |legal_hold: &LegalHold| class == Class::Metrics && legal_hold.classes.has(class);
-        self.0.iter().any(|legal_hold| may_define(legal_hold) || legal_hold.overlaps(class, first, last))
+        let may_define = |legal_hold: &LegalHold| class == Class::Metrics && legal_hold.hold.classes.has(class);
+        self.0.iter().any(|legal_hold| may_define(legal_hold) || legal_hold.hold.overlaps(class, first, last))
     }
 
     /// Returns the offsets that no hold protects. Already erased records count as unprotected.
@@ -50,15 +48,15 @@ impl LegalHolds {
     pub fn keep(&self, class: Class, record: &Record<'_>) -> bool {
         if class == Class::Metrics && is_definition(record) {
             let admits = |labels: &LabelFilter| labels.admits_definition(record);
-            return self.0.iter().any(|hold| hold.classes.has(class) && hold.labels.as_ref().is_none_or(admits));
+            return self.0.iter().any(|it| it.hold.classes.has(class) && it.labels.as_ref().is_none_or(admits));
         }
         // A batch does not say whose samples or exemplar it has, so any hold on metrics may be meant for it.
         if class == Class::Metrics && is_batch(record) {
-            return self.0.iter().any(|hold| hold.classes.has(class));
+            return self.0.iter().any(|it| it.hold.classes.has(class));
         }
         let time = record.time();
         let admits = |filter: &Permission| filter.admits(class, record);
-        let keeps = |legal_hold: &&LegalHold| legal_hold.overlaps(class, time, time);
+        let keeps = |legal_hold: &&LegalHold| legal_hold.hold.overlaps(class, time, time);
         self.0.iter().filter(keeps).any(|legal_hold| legal_hold.filter.as_ref().is_none_or(admits))
     }
 }
@@ -71,19 +69,13 @@ impl LegalHold {
             tracing::warn!(hold = %hold.id, %error, "the filter of a legal hold cannot be read: it keeps everything");
         }
         let labels = filter.as_ref().ok().map(LabelFilter::of_guard);
-        LegalHold { from: hold.from, to: hold.to, classes: hold.classes, filter: filter.ok(), labels }
-    }
-
-    fn overlaps(&self, class: Class, first: Timestamp, last: Timestamp) -> bool {
-        let begun = self.from.is_none_or(|from| last >= from);
-        let ended = self.to.is_some_and(|to| first >= to);
-        self.classes.has(class) && begun && !ended
+        LegalHold { hold: hold.clone(), filter: filter.ok(), labels }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use vigil_model::{RecordBuilder, Value};
+    use vigil_model::{HoldId, NodeId, RecordBuilder, Value};
 
     use super::*;
 
@@ -100,9 +92,17 @@ mod tests {
     }
 
     fn legal_hold(from: Option<i64>, to: Option<i64>, filter: &str) -> LegalHolds {
-        let filter = Permission::new(ClassSet::ALL, filter, Timestamp(0)).ok();
-        let classes = ClassSet::one(Class::Logs);
-        LegalHolds(vec![LegalHold { from: from.map(Timestamp), to: to.map(Timestamp), classes, filter, labels: None }])
+        LegalHolds::new(&[Hold {
+            id: HoldId([0; 16]),
+            name: String::new(),
+            from: from.map(Timestamp),
+            to: to.map(Timestamp),
+            classes: ClassSet::one(Class::Logs),
+            filter: filter.to_owned(),
+            reason: String::new(),
+            by: NodeId([0; 32]),
+            at: Timestamp(0),
+        }])
     }
 
     #[test]

@@ -12,25 +12,24 @@ mod aged;
 mod ageing;
 mod bodies;
 mod cold;
+pub mod drain;
 mod dropped;
 mod fates;
 mod handover;
 pub mod headers;
 mod inquiry;
 mod legal_holds;
+pub mod mask;
 mod memory;
 mod numberings;
 pub mod policy;
 mod retention;
 pub mod rules;
 mod stretches;
-
-use std::ops::Range;
-
-use vigil_model::ranges::{self, Ranges};
+pub mod vouching;
 
 pub use ageing::Ageing;
-pub use bodies::{Bodies, BodyInfo, floor, listed};
+pub use bodies::{Bodies, BodyInfo, floor, listed, may_list_body};
 pub use cold::{ColdView, Lifetimes, LocalDrop, old_bodies, reported_by_peers};
 pub use dropped::DroppedBodies;
 pub use fates::{Deleted, Fate, Fates, Portion, Replica, has_deleted};
@@ -43,8 +42,3 @@ pub use retention::{
     Amount, ClusterView, Decision, Guards, Outlook, Protector, RetentionPass, Retirement, Survey, Volumes,
 };
 pub use stretches::{Stretch, stretches};
-
-/// Returns the seqs that are in both.
-fn common(one: &[Range<u64>], other: &[Range<u64>]) -> Ranges {
-    ranges::subtract(one, &ranges::subtract(one, other))
-}

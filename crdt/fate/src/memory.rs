@@ -16,7 +16,6 @@ use vigil_model::{Class, ClassSet, LogId, NodeId};
 use vigil_node::{BodyRanges, Node};
 
 use crate::aged::AgedBodies;
-use crate::common;
 use crate::inquiry::Unheld;
 use crate::retention::ClusterView;
 
@@ -154,7 +153,7 @@ impl Memory {
         members.iter().fold(seqs.clone(), |seqs, member| {
             let floor = self.floors.0.get(&(log, class, *member)).copied().unwrap_or(0);
             let answered = self.deleted_by.get(&(log, class)).and_then(|members| members.get(member));
-            let above_floor = answered.map(|deleted| common(&seqs, deleted)).unwrap_or_default();
+            let above_floor = answered.map(|deleted| ranges::common(&seqs, deleted)).unwrap_or_default();
             ranges::union(&ranges::clip(&seqs, 0..floor), &above_floor)
         })
     }

@@ -23,6 +23,12 @@ impl Control {
             return Err(ControlError::Restricted);
         }
         match op {
+            // A member that lost its data may have written logs as a cluster of one since.
+            Op::Admit { node, adopted, restricted: false, .. }
+                if self.may_admit_again(author, node) && adopted.iter().any(|it| self.would_adopt(it)) =>
+            {
+                Ok(())
+            }
             Op::Admit { node, name, .. } => {
                 self.not_member_yet(node)?;
                 self.name_free(name, node)
@@ -95,6 +101,12 @@ impl Control {
 
     fn leaves_only_restricted(&self, node: &NodeId) -> bool {
         self.full_members().all(|member| member == node) && self.active_members().any(|member| member != node)
+    }
+
+    /// Whether a further admission of a member would leave all rights as they are. That of a restricted member would void
+    /// what it wrote with full rights, and one whose rights rest on a promotion would gain seniority.
+    pub fn may_admit_again(&self, author: &NodeId, node: &NodeId) -> bool {
+        self.is_full(node) && author != node && self.rights().terms.is_lasting(node, author)
     }
 
     fn not_member_yet(&self, node: &NodeId) -> Result<(), ControlError> {

@@ -387,6 +387,11 @@ impl Control {
         Some(&adopted[at])
     }
 
+    /// Whether a log belongs to another cluster, and no admission has adopted it yet.
+    pub fn would_adopt(&self, claim: &Adopted) -> bool {
+        claim.cluster != self.cluster && self.adopted(&claim.log).is_none()
+    }
+
     /// Returns the proof of the lowest fork of a current or former member's log.
     pub fn fork(&self, log: &LogId) -> Option<&ForkProof> {
         self.rights().members.get(&log.node).and_then(|_| self.forks.get(log))

@@ -5,7 +5,7 @@
 //!
 //! Where it is known, a hold overrides every pending erasure and retirement; it restores nothing.
 
-use vigil_model::{ClassSet, HoldId, NodeId, RecordBuilder, Timestamp, Value};
+use vigil_model::{Class, ClassSet, HoldId, NodeId, RecordBuilder, Timestamp, Value};
 
 use super::fold::{FIRST, Key, StoredRecord};
 use super::read::{Fields, ReadError};
@@ -35,6 +35,15 @@ pub struct Hold {
     pub by: NodeId,
     /// Time by that node's clock.
     pub at: Timestamp,
+}
+
+impl Hold {
+    /// Whether it covers the class at some time from `first` to `last`, inclusive. The filter is not asked.
+    pub fn overlaps(&self, class: Class, first: Timestamp, last: Timestamp) -> bool {
+        let has_begun = self.from.is_none_or(|from| from <= last);
+        let has_ended = self.to.is_some_and(|to| to <= first);
+        self.classes.has(class) && has_begun && !has_ended
+    }
 }
 
 /// Placed and released holds. If two records place the same id, both apply until it is released.

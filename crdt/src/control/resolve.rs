@@ -24,7 +24,8 @@
 //!
 //! A node that founded a single-node cluster brings its logs when it joins. Its admission names each with its last
 //! block, and they count up to there under their old cluster id. Their control records are ignored. A log with control
-//! records of this cluster is never an adopted log, whatever an admission says.
+//! records of this cluster is never an adopted log, whatever an admission says. A further admission of a member adds
+//! its logs.
 //!
 //! # Limits
 //!

@@ -58,7 +58,7 @@ impl StoragePolicy {
     }
 
     /// Whether it may keep expired events that a member with the `other` policy deletes.
-    pub fn keeps_more_than(&self, other: &StoragePolicy) -> bool {
+    fn keeps_more_than(&self, other: &StoragePolicy) -> bool {
         self.keep_rules != 0 && self.keep_rules != other.keep_rules
     }
 

@@ -4,7 +4,7 @@
 //!
 //! Accounts are `document.change` control records of four kinds, which need no `document.activate`: `account` and
 //! `account-mark` (specified in `edit.rs`), `personal` (`personal.rs`) and `personal-key`
-//! (`node/runtime/src/base/encryption/shared_keys.rs`). Session tokens are specified in `session.rs`. Ids of people,
+//! (`crdt/encryption/src/shared_keys.rs`). Session tokens are specified in `session.rs`. Ids of people,
 //! groups and sessions are 16 random bytes in lower-case base32. A hash is BLAKE3 under the named domain.
 
 mod directory;

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use vigil_crdt_object_store::{S3, StoreLocation};
+use vigil_data_dir::KeyFiles;
 use vigil_gossip_libp2p::{Discovery, LaneChoice};
 use vigil_metrics::writer::WriterSettings;
 use vigil_model::{Class, ClassSet};
@@ -13,8 +14,7 @@ use super::{Loaded, Value};
 use crate::ambiguous_age::NEVER;
 use crate::typed::{
     Audit, BackupSettings, BootstrapSettings, ColdStorageSettings, CompactionMode, Compression, HeaderPruning, Index,
-    JoinSettings, KeyFiles, LakeSettings, Peers, PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls,
-    WhenFull,
+    JoinSettings, LakeSettings, Peers, PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls, WhenFull,
 };
 
 /// Looks up the value at a setting path.

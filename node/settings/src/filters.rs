@@ -2,13 +2,11 @@
 
 use std::path::Path;
 
+use vigil_data_dir::DEFAULTS_FILE;
 use vigil_model::tree::{Content, Fault, Node, Place};
 use vigil_query::common::{as_search, as_written, difference_from_search, possible_difference};
 
 use crate::{Loaded, Origin, Problem, Sections, Values};
-
-/// Marks a data directory that takes the current defaults. Releases up to `375b0c6` did not write it.
-pub const DEFAULTS_FILE: &str = "compacts";
 
 /// The keys that lead to each filter in a pipeline. Lists are passed through, and `*` is any key.
 const IN_PIPELINES: [&[&str]; 3] = [&["keep"], &["drop"], &["sample", "where"]];

@@ -46,7 +46,7 @@ use check::Checked;
 pub use check::{Found, Values};
 pub use checks::CheckSettings;
 pub use definitions::{SETTINGS, Setting};
-pub use filters::{DEFAULTS_FILE, search_filters_of_fleet};
+pub use filters::search_filters_of_fleet;
 pub use forming::JOIN_TICKET_VARIABLE;
 pub use forwarders::{directory_of_section, forwarders};
 pub use kind::Value;
@@ -58,8 +58,7 @@ pub use sections::{Alerts, InputConfig, Section, Sections, alerts, inputs};
 pub use status_page::StatusPageListener;
 pub use typed::{
     Audit, BackupSettings, BootstrapSettings, ColdStorageSettings, CompactionMode, Compression, HeaderPruning, Index,
-    JoinSettings, KeyFiles, LakeSettings, Peers, PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls,
-    WhenFull,
+    JoinSettings, LakeSettings, Peers, PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls, WhenFull,
 };
 pub use vigil_fate::rules::AmbiguousAge;
 pub use write::{commented_file, origin_rows};

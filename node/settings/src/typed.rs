@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use vigil_backend::PublicUrl;
 use vigil_crdt_object_store::{S3, StoreLocation};
+use vigil_data_dir::KeyFiles;
 use vigil_fate::rules::Rules;
 use vigil_gossip_libp2p::{Discovery, LaneChoice};
 use vigil_model::ClassSet;
@@ -249,15 +250,6 @@ pub enum CompactionMode {
 pub struct HeaderPruning {
     /// `storage.header_copies`
     pub copies: usize,
-}
-
-/// `storage.encryption.*`: files with the master keys of the data directory.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct KeyFiles {
-    /// `storage.encryption.key_file`
-    pub key: Option<PathBuf>,
-    /// `storage.encryption.old_key_file`: the previous key, during a rotation.
-    pub old: Option<PathBuf>,
 }
 
 /// `archive.*`

@@ -107,7 +107,7 @@ impl Node {
     fn kept_elsewhere(&self, log: &LogId, class: Class) -> Ranges {
         let held = self.held(log, class);
         let Some(keepers) = self.keepers(log, class, &held) else { return Vec::new() };
-        keepers.keys().fold(held, |seqs, keeper| common(&seqs, &self.gossip.bodies_with(keeper, log, class)))
+        keepers.keys().fold(held, |seqs, keeper| ranges::common(&seqs, &self.gossip.bodies_with(keeper, log, class)))
     }
 
     /// Returns the members that must confirm these bodies, with their links; `None` if they cannot be asked now.
@@ -130,7 +130,7 @@ impl Node {
         let others = self.control.active_members().filter(|member| **member != self.log().node);
         let keepers = others.filter(|member| self.declares_keeping(member, &log.node, class)).filter_map(linked);
         let first_held = |(keeper, link): (NodeId, Link)| {
-            let first = common(seqs, &self.gossip.bodies_with(&keeper, log, class)).into_iter().next()?;
+            let first = ranges::common(seqs, &self.gossip.bodies_with(&keeper, log, class)).into_iter().next()?;
             Some((first.start, std::cmp::Reverse(first.end), keeper, link))
         };
         let (_, _, keeper, link) = keepers.filter_map(first_held).min()?;
@@ -225,13 +225,9 @@ impl Node {
     /// Ends a confirmed handover once the store has deleted all its bodies.
     pub(crate) fn end_handover(&mut self, log: LogId, class: Class) {
         if let Some(Handover { seqs, step: Step::Confirmed }) = self.handovers.leaving.get(&(log, class))
-            && common(seqs, &self.holdings.held(&log, class)).is_empty()
+            && ranges::common(seqs, &self.holdings.held(&log, class)).is_empty()
         {
             self.handovers.leaving.remove(&(log, class));
         }
     }
-}
-
-fn common(one: &[Range<u64>], other: &[Range<u64>]) -> Ranges {
-    ranges::subtract(one, &ranges::subtract(one, other))
 }

@@ -175,6 +175,7 @@ fn doctor_and_sync_name_the_events_whose_holders_were_removed() {
     for text in [doctor(edge), printed(edge, &["sync", "--wait"])] {
         assert!(text.contains("holder: no_holder") && text.contains("10 events missing"), "{text}");
     }
+    assert_eq!(command(edge, &["sync", "--wait"]).status.code(), Some(6));
 }
 
 /// Returns an edge node and a member of a release, which alone holds ten events.

@@ -23,6 +23,8 @@ pub enum MemberProblem {
     Damaged,
     /// Its scheduled backup failed or is overdue.
     Backup,
+    /// It cannot use its cold storage.
+    ColdStorage,
     /// Its retention cannot delete what is due.
     RetentionStalled,
     /// Events that it keeps have fewer copies than their placement asks for.
@@ -43,7 +45,7 @@ pub enum MemberProblem {
 
 impl MemberProblem {
     /// All variants.
-    pub const ALL: [MemberProblem; 17] = [
+    pub const ALL: [MemberProblem; 18] = [
         MemberProblem::Offline,
         MemberProblem::Behind,
         MemberProblem::Clock,
@@ -53,6 +55,7 @@ impl MemberProblem {
         MemberProblem::Certificate,
         MemberProblem::Damaged,
         MemberProblem::Backup,
+        MemberProblem::ColdStorage,
         MemberProblem::RetentionStalled,
         MemberProblem::TooFewCopies,
         MemberProblem::Forwarding,
@@ -81,6 +84,7 @@ impl MemberProblem {
             MemberProblem::Certificate => "vigil.member.certificate",
             MemberProblem::Damaged => "vigil.member.damaged",
             MemberProblem::Backup => "vigil.member.backup",
+            MemberProblem::ColdStorage => "vigil.member.cold_storage",
             MemberProblem::RetentionStalled => "vigil.member.retention_stalled",
             MemberProblem::TooFewCopies => "vigil.member.too_few_copies",
             MemberProblem::Forwarding => "vigil.member.forwarding",
@@ -149,6 +153,11 @@ impl MemberProblem {
                 format!("The backup of {node} failed or is overdue"),
                 Severity::High,
                 "`vigil doctor` there gives the reason. The node keeps trying.".to_owned(),
+            ),
+            MemberProblem::ColdStorage => (
+                format!("The cold storage of {node} is failing"),
+                Severity::Medium,
+                "`vigil archive status` there gives the reason. Events stay on its disk meanwhile.".to_owned(),
             ),
             MemberProblem::Forwarding => (
                 format!("A forwarder of {node} needs attention"),

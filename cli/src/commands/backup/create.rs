@@ -6,9 +6,9 @@ use std::time::Duration;
 use clap::Args;
 use crossbeam_channel::{RecvTimeoutError, bounded};
 use vigil_backend::{BackupDone, BackupProgress, BackupRequest};
+use vigil_backup::is_in_bucket;
 use vigil_client::{Client, Exit, Failure, read_json};
 use vigil_model::units::{count_text, size_round, span_round};
-use vigil_runtime::backup_directory::is_in_bucket;
 
 use super::lacks_texts;
 use crate::Context;

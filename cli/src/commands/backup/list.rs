@@ -5,9 +5,9 @@ use std::path::Path;
 
 use serde_json::json;
 use vigil_backend::BackupProgress;
+use vigil_backup::{Backup, Manifest};
 use vigil_client::{Exit, Failure};
 use vigil_model::units::{count_text, size_round};
-use vigil_runtime::backup_directory::{Backup, Manifest};
 
 use super::found;
 use crate::Context;

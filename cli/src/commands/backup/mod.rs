@@ -8,9 +8,9 @@ mod verify;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
+use vigil_backup::{Backup, BackupError, Manifest, Stores};
 use vigil_client::{Exit, Failure};
 use vigil_model::units::events_text;
-use vigil_runtime::backup_directory::{Backup, BackupError, Manifest, Stores};
 use vigil_settings::{Layers, load};
 
 use crate::Context;
@@ -74,7 +74,9 @@ pub(crate) fn run(context: &Context, args: &BackupArgs) -> Result<Exit, Failure>
 /// Returns the backups in a local directory or a bucket; fails if there are none.
 pub(super) fn found(dir: &Path) -> Result<Vec<Backup>, Failure> {
     let settings = load(&Layers::of_process(None, Vec::new())).settings();
-    let found = Stores::of(&settings).list(dir.components().as_path()).map_err(|error| failure(&error))?;
+    let found = Stores::new(&settings.backup_store, &settings.outbound)
+        .list(dir.components().as_path())
+        .map_err(|error| failure(&error))?;
     if found.is_empty() {
         let hint = "make one with `vigil backup`; the directory must be on this machine";
         return Err(failure(&BackupError::Nothing(dir.to_owned())).hint(hint));

@@ -5,9 +5,9 @@ use std::io::Write;
 use std::path::Path;
 
 use vigil_backend::BackupSet;
+use vigil_backup::{Backup, Contribution, Manifest, Verifier, judge_set};
 use vigil_client::{Exit, Failure, read_json};
 use vigil_model::units::{count_text, events_text};
-use vigil_runtime::backup_directory::{Backup, Contribution, Manifest, Verifier, judge_set};
 
 use super::create::TIME_LIMIT;
 use super::{failure, found};

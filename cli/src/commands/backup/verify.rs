@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use serde_json::json;
+use vigil_backup::{Backup, Damage, Extent, Verifier};
 use vigil_client::{Exit, Failure};
 use vigil_model::units::{count_text, size_round};
-use vigil_runtime::backup_directory::{Backup, Damage, Extent, Verifier};
 
 use super::{failure, found, lacks_texts, signature_text};
 use crate::Context;

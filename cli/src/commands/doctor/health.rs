@@ -9,10 +9,11 @@ use vigil_model::units::span_round;
 use super::Finding;
 
 /// The name of the check for each built-in rule.
-const CHECKS: [(&str, &str); 13] = [
+const CHECKS: [(&str, &str); 14] = [
     ("vigil.member.certificate", "certificate"),
     ("vigil.member.damaged", "store"),
     ("vigil.member.backup", "backup"),
+    ("vigil.member.cold_storage", "archive"),
     ("vigil.member.retention_stalled", "retention"),
     ("vigil.member.too_few_copies", "placement"),
     ("vigil.member.forwarding", "forwarding"),

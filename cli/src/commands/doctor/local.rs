@@ -86,7 +86,7 @@ fn format(dir: &Path) -> Finding {
     if names.is_empty() {
         return Finding::ok("format", "empty; `vigil up` initializes it");
     }
-    if vigil_runtime::backup_directory::is_unfinished(dir) {
+    if vigil_backup::is_unfinished(dir) {
         return Finding::failed(
             "format",
             "a restore is not finished",

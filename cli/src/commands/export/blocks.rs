@@ -11,10 +11,10 @@ use vigil_crdt::archive::INDEX_MAGIC;
 use vigil_crdt::stored::StoredBody;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt_rocksdb::ZstdCodec;
+use vigil_encryption::envelope;
 use vigil_index::Lens;
 use vigil_model::{Class, ClassSet, EventId, LogId, Record, Records, Timestamp};
 use vigil_query::{Permission, parse};
-use vigil_runtime::encryption::envelope;
 
 use super::samples::ArchivedSeries;
 use super::spool::Spool;

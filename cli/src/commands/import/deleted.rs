@@ -14,9 +14,10 @@ pub(super) fn exit(done: &Imported, recovers: bool) -> Exit {
 
 pub(super) fn notes(done: &Imported, recovers: bool) -> Vec<String> {
     let of_events = [
-        (done.recovered_events, "deleted by retention and now stored again, as new events"),
+        (done.recovered_events, "deleted by retention and now stored again"),
         (done.deleted_events, "deleted by retention, and not imported; --recover stores them again"),
         (done.recovered_before, "left out, because an earlier import has recovered them"),
+        (done.events_elsewhere, "left out, because another member still holds them; queries read them there"),
         (done.undecided_events, "left out, because a member that cannot be asked may still hold them; try again later"),
         (done.expired_events, "left out as too old for the retention rules; if those are wrong, correct them first"),
     ];

@@ -17,9 +17,9 @@ use vigil_crdt::archive::{ArchiveError, Decoder, Item, Manifest, Totals, Verifie
 use vigil_crdt::limits::COLD_OBJECT_BYTES_MAX;
 use vigil_crdt::transfer::BlockFrame;
 use vigil_crdt_rocksdb::ZstdCodec;
+use vigil_encryption::envelope::{self, EnvelopeError};
 use vigil_model::ClusterId;
 use vigil_model::units::{count_text, events_text};
-use vigil_runtime::encryption::envelope::{self, EnvelopeError};
 
 use super::recovery_key;
 use crate::Context;

@@ -4,11 +4,11 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use vigil_backup::Manifest;
 use vigil_client::{Exit, Failure};
 use vigil_crdt_rocksdb::RocksStore;
+use vigil_data_dir::ERASURES_FILE;
 use vigil_model::{Class, ClassSet, ClusterId, NodeId};
-use vigil_runtime::backup_directory::Manifest;
-use vigil_runtime::data_dir::ERASURES_FILE;
 use vigil_runtime::{ExportError, archive_of};
 
 use crate::Context;

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use ed25519_dalek::SigningKey;
 use serde_json::json;
+use vigil_backup::{Backup, BackupError, Extent, Manifest, Restored, is_in_bucket, restore};
 use vigil_client::{Exit, Failure};
 use vigil_model::units::{count_text, size_round};
 use vigil_model::{Hash, NodeId};
-use vigil_runtime::backup_directory::{Backup, BackupError, Extent, Manifest, Restored, is_in_bucket, restore};
 
 use crate::Context;
 use crate::args::template;
@@ -138,7 +138,7 @@ fn print_summary(
     for text in manifest.extent.iter().flat_map(|extent| lacks_texts(extent.lacking_events(), extent.archived)) {
         style.note(&style.paint_error(Paint::Yellow, &text));
     }
-    if manifest.has(vigil_runtime::data_dir::KEY_RING_FILE) {
+    if manifest.has(vigil_data_dir::KEY_RING_FILE) {
         style.note("it is encrypted: start it with the key that the node had when the backup was made");
     }
     match restored.identity {

@@ -12,7 +12,6 @@ use vigil_model::{Class, LogId, NodeId, Timestamp};
 
 use super::{Deleted, Fate, Portion, Replica};
 use crate::bodies::may_list_body;
-use crate::common;
 
 /// The longest part whose headers are read to see whether it has a body at all.
 const EMPTY_BLOCKS_MAX: u64 = 256;
@@ -63,7 +62,7 @@ fn split(parts: &mut Vec<Part>, seqs: &[Range<u64>], change: impl Fn(&mut Facts)
     for Part { seqs: whole, facts } in std::mem::take(parts) {
         let mut changed = facts;
         change(&mut changed);
-        parts.push(Part { seqs: common(&whole, seqs), facts: changed });
+        parts.push(Part { seqs: ranges::common(&whole, seqs), facts: changed });
         parts.push(Part { seqs: ranges::subtract(&whole, seqs), facts });
     }
     parts.retain(|part| !part.seqs.is_empty());
@@ -107,7 +106,7 @@ impl Replica<'_> {
                 Fate::Lost if judge.has_no_body(&seqs) => add(seqs, Fate::Expired, &[], false),
                 fate => {
                     let once_answered = judge.fate(&Facts { answers: Answers::DeletedByRule, ..facts }, &[]);
-                    add(common(&seqs, accepted), Fate::AcceptedLoss, &holders, false);
+                    add(ranges::common(&seqs, accepted), Fate::AcceptedLoss, &holders, false);
                     add(ranges::subtract(&seqs, accepted), fate, &holders, once_answered == Fate::Expired);
                 }
             }
@@ -129,10 +128,10 @@ impl Judge<'_> {
         let Judge { replica, log, class, dropped } = *self;
         let Replica { store, control, memory, .. } = replica;
         let number = store.log_number(&log);
-        let cold = common(&dropped.ranges(), &replica.cold(log, class));
+        let cold = ranges::common(&dropped.ranges(), &replica.cold(log, class));
         let rest = ranges::subtract(&dropped.ranges(), &cold);
         // Blocks are waived only once every member's rules have deleted them.
-        let waived = number.map(|number| common(&rest, &store.pruned(number).waived())).unwrap_or_default();
+        let waived = number.map(|number| ranges::common(&rest, &store.pruned(number).waived())).unwrap_or_default();
         let seqs = ranges::subtract(&rest, &waived);
         if seqs.is_empty() {
             return (cold, waived, Vec::new());
@@ -153,7 +152,7 @@ impl Judge<'_> {
         split(&mut parts, &dropped.early(), |facts| facts.cause = Cause::Early);
         let unheld = memory.unheld_seqs(log, class);
         split(&mut parts, unheld, |facts| facts.answers = Answers::Unheld);
-        let explained = common(unheld, &memory.deleted_by_any(log, class));
+        let explained = ranges::common(unheld, &memory.deleted_by_any(log, class));
         split(&mut parts, &explained, |facts| facts.answers = Answers::DeletedByRule);
 
         // Old bodies would otherwise share the fate of the youngest that was deleted.
@@ -174,10 +173,8 @@ impl Judge<'_> {
     }
 
     fn is_under_hold(&self, spans: impl IntoIterator<Item = (Timestamp, Timestamp)>) -> bool {
-        spans.into_iter().any(|(first, last)| {
-            let mut holds = self.replica.control.holds().active().filter(|hold| hold.classes.has(self.class));
-            holds.any(|hold| hold.from.is_none_or(|from| from <= last) && hold.to.is_none_or(|to| first < to))
-        })
+        let holds = self.replica.control.holds();
+        spans.into_iter().any(|(first, last)| holds.active().any(|hold| hold.overlaps(self.class, first, last)))
     }
 
     /// Deleted ranges also span the blocks of other classes, and a split may leave only those in a part.
@@ -252,10 +249,11 @@ impl Judge<'_> {
     fn may_hold(&self, member: &NodeId, facts: &Facts) -> bool {
         let author = &self.log.node;
         let is_author = member == author;
-        // The copies of a restricted member do not count, and an author marks only what it has deleted itself.
-        if (!is_author && self.replica.control.is_restricted(member)) || (is_author && facts.is_marked) {
+        // The copies of a restricted member do not count.
+        if !is_author && self.replica.control.is_restricted(member) {
             return false;
         }
+        // Even the author of a mark may: it can learn of a hold after marking the bodies, and before deleting them.
         if self.may_protect(member, facts) {
             return true;
         }

@@ -14,7 +14,6 @@ use vigil_model::{Class, LogId, NodeId, Timestamp};
 use vigil_node::BodyRanges;
 use vigil_query::TimeRange;
 
-use crate::common;
 use crate::memory::{Memory, PossibleHolders};
 
 /// What a node knows at one moment.
@@ -124,7 +123,7 @@ impl Replica<'_> {
         ];
         let mut portions = Vec::new();
         for (fate, with_fate) in known {
-            portions.push(Portion { log, seqs: common(&seqs, &with_fate), fate, deleted: None });
+            portions.push(Portion { log, seqs: ranges::common(&seqs, &with_fate), fate, deleted: None });
             seqs = ranges::subtract(&seqs, &with_fate);
         }
         portions.push(Portion { log, seqs, fate: Fate::Elsewhere, deleted: None });
@@ -132,12 +131,15 @@ impl Replica<'_> {
         portions
     }
 
-    /// Returns what this node has deleted of all classes, with its fate.
-    pub(crate) fn all_deleted(&self) -> impl Iterator<Item = (Class, Portion)> + '_ {
-        self.store.dropped().into_iter().flat_map(|(number, class, dropped)| {
-            let portions = self.store.log_id(number).map(|log| self.fates_of_deleted(log, class, &dropped));
-            portions.unwrap_or_default().into_iter().map(move |portion| (class, portion))
-        })
+    /// Returns the fate of what this node has deleted, for the logs and classes that are wanted.
+    pub fn deleted(&self, is_wanted: impl Fn(LogId, Class, &Dropped) -> bool) -> Vec<(Class, Portion)> {
+        let mut all = Vec::new();
+        for (number, class, dropped) in self.store.dropped() {
+            if let Some(log) = self.store.log_id(number).filter(|log| is_wanted(*log, class, &dropped)) {
+                all.extend(self.fates_of_deleted(log, class, &dropped).into_iter().map(|portion| (class, portion)));
+            }
+        }
+        all
     }
 
     /// Returns the members whose reports may show that deleted bodies are gone everywhere. See [`Memory::floors`].
@@ -156,7 +158,7 @@ impl Replica<'_> {
     /// Returns the deleted bodies about which the members should be asked. See [`Memory::note_unheld`].
     pub fn doubtful(&self) -> Vec<BodyRanges> {
         let mut all: BTreeMap<(LogId, Class), Ranges> = BTreeMap::new();
-        for (class, portion) in self.all_deleted() {
+        for (class, portion) in self.deleted(|_, _, _| true) {
             if portion.deleted.is_some_and(|deleted| deleted.awaits_answers) {
                 let seqs = all.entry((portion.log, class)).or_default();
                 *seqs = ranges::union(seqs, &portion.seqs);

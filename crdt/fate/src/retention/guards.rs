@@ -6,7 +6,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::rules::{KeepRule, Rules};
 use vigil_crdt::LogStore;
 use vigil_crdt::control::Hold;
 use vigil_metrics::rows::LabelFilter;
@@ -15,6 +14,7 @@ use vigil_query::{Permission, TimeRange};
 
 use crate::bodies::BodyInfo;
 use crate::numberings::Numbering;
+use crate::rules::{KeepRule, Rules};
 
 /// What protects the metrics whose definitions new samples may still need.
 const OPEN_NUMBERING: &str = "the current hour of metrics";
@@ -121,7 +121,7 @@ impl Guards {
         Guards { all, now, version: format!("{holds:?} {:?}", rules.keep) }
     }
 
-    /// Adds a guard for the audit events that carry encrypted data in `field`.
+    /// Adds a guard for the audit events that have `field`.
     pub fn protect_audit_field(&mut self, name: &str, field: &str) {
         self.all.push(Guard::of_audit_field(name, field, self.now));
     }

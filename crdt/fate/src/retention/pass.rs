@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::rules::{ClassRule, Rules};
 use vigil_crdt::control::Control;
 use vigil_crdt::{LogHead, LogStore};
 use vigil_model::ranges::{self, Ranges};
@@ -13,7 +12,7 @@ use vigil_node::{BodyRanges, Node, Outlived, RetireWhy};
 use super::guards::Guards;
 use super::plan::{self, Cutoff, Eviction, GuardCheck, Selection};
 use super::survey::{Amount, LogSurvey, OwnLog, Survey};
-use crate::common;
+use crate::rules::{ClassRule, Rules};
 
 /// What a pass needs to know from the state machine.
 pub struct ClusterView {
@@ -114,9 +113,13 @@ impl Decision {
             self.retirements.push(Retirement { why, bodies, amount: selection.amount });
         }
 
-        let missing = common(&plan.expired.seqs, &plan.log.head.missing[usize::from(class.number())]);
+        let missing = ranges::common(&plan.expired.seqs, &plan.log.head.missing[usize::from(class.number())]);
         if !missing.is_empty() {
-            self.given_up.push(BodyRanges { log, class, seqs: common(&missing, &control.expired(&log, class)) });
+            self.given_up.push(BodyRanges {
+                log,
+                class,
+                seqs: ranges::common(&missing, &control.expired(&log, class)),
+            });
         }
         self.first_due.extend(plan.expired.first_seq.or(plan.oversize.first_seq).map(|seq| (log, class, seq)));
         let by_keep_rules = plan.log.protections().filter(|protection| protection.is_by_keep_rule);

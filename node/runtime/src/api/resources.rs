@@ -6,10 +6,10 @@ use std::sync::atomic::Ordering;
 
 use vigil_backend::ResourceStatus;
 use vigil_crdt::{LogStore, StoreStats};
+use vigil_data_dir::LOG_DIR;
 use vigil_model::Class;
 use vigil_settings::Settings;
 
-use crate::base::data_dir::LOG_DIR;
 use crate::base::shared::Shared;
 
 pub(crate) fn measure(

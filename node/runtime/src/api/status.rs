@@ -2,13 +2,15 @@
 
 use std::sync::atomic::Ordering;
 
-use crate::api::backend::LiveNode;
 use vigil_backend::{Backend, IngestStatus, ModeCode, SecurityStatus, SourceStatus, StorageStatus, SyncMode};
 use vigil_crdt::StoreStats;
 use vigil_model::Class;
 use vigil_node::Mode;
 use vigil_respond::MemberProblem;
 use vigil_settings::Sync;
+
+use crate::api::backend::LiveNode;
+use crate::base::clock;
 
 impl LiveNode {
     pub(crate) fn mode(&self) -> String {
@@ -76,7 +78,7 @@ impl LiveNode {
             events: published.min(self.store.record_counts()[logs]),
             blocks: stats.blocks,
             local_seq: self.buffer.local_seq(),
-            disk_bytes: self.shared.disk_usage.measure(&self.settings.data_dir),
+            disk_bytes: self.shared.disk_usage.measure(&self.settings.data_dir, clock::now()),
             max_disk: self.settings.storage.max_disk,
             sync: match self.settings.storage.sync {
                 Sync::Always => SyncMode::Always,

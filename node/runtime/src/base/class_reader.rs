@@ -3,11 +3,12 @@
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;
 
+use vigil_crdt::headers::sealed_before;
 use vigil_crdt::{BlockEntry, LogHead, LogStore, StoreError};
 use vigil_model::{BlockRef, Class, EventId, Record, Timestamp};
 
 use crate::base::follower::LogFollower;
-use crate::base::headers::{sealed_before, spans};
+use crate::base::headers::spans;
 
 pub(crate) const DAY_MS: i64 = 86_400_000;
 

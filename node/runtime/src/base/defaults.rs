@@ -2,11 +2,10 @@
 
 use std::path::Path;
 
-use vigil_settings::DEFAULTS_FILE;
+use vigil_data_dir::{DEFAULTS_FILE, write_private};
 
 use super::cluster::members::Members;
 use super::error::RunError;
-use super::os::files::write_private;
 
 /// The edition from which `alerts.quote_lines` is true unless it is set.
 pub(crate) const QUOTES_LINES: u32 = 1;
@@ -22,7 +21,7 @@ pub(crate) fn set_up(dir: &Path) -> Result<(), RunError> {
     }
     let meaning =
         "With this file, `storage.compaction: auto` means `always`, and `filters.meaning: auto` means `search`.";
-    write_private(&dir.join(DEFAULTS_FILE), &format!("{meaning}\n{EDITION}{LATEST}\n"))
+    Ok(write_private(&dir.join(DEFAULTS_FILE), &format!("{meaning}\n{EDITION}{LATEST}\n"))?)
 }
 
 /// Whether a data directory was created in store format 8 or earlier.

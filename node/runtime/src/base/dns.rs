@@ -10,8 +10,6 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, UdpSocket};
 use tokio::time::{Instant, timeout_at};
 
-use crate::base::cluster::identity;
-
 /// One lost packet is no failure.
 const RESEND_AFTER: Duration = Duration::from_secs(1);
 /// A server sends only 512 to a client that does not offer more.
@@ -44,7 +42,7 @@ impl DnsQuestion {
     pub(crate) fn new(name: &str, record_type: RecordType) -> Result<DnsQuestion, DnsError> {
         let mut name = Name::from_ascii(name).map_err(invalid)?;
         name.set_fqdn(true);
-        let id = u16::from_be_bytes(identity::random().map_err(invalid)?);
+        let id = u16::from_be_bytes(vigil_encryption::random().map_err(invalid)?);
         let mut question = Message::new(id, MessageType::Query, OpCode::Query);
         question.metadata.recursion_desired = true;
         question.add_query(Query::query(name, record_type));

@@ -5,6 +5,8 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use vigil_crdt::{CommitError, StoreError};
+use vigil_data_dir::FileError;
+use vigil_encryption::EncryptionError;
 use vigil_index::SourceError;
 use vigil_node::WriteFailure;
 
@@ -75,7 +77,7 @@ pub enum RunError {
     Erasures(PathBuf, #[source] Cause),
     /// The encryption key is missing or wrong.
     #[error(transparent)]
-    Encryption(#[from] crate::base::encryption::EncryptionError),
+    Encryption(EncryptionError),
     /// The TLS certificate cannot be used.
     #[error(transparent)]
     Tls(#[from] vigil_api::TlsError),
@@ -103,6 +105,23 @@ impl RunError {
     /// Wraps an I/O error on a file.
     pub(crate) fn file(verb: &'static str, path: &Path, source: io::Error) -> RunError {
         RunError::File { verb, path: path.to_owned(), source }
+    }
+}
+
+impl From<FileError> for RunError {
+    fn from(FileError { verb, path, source }: FileError) -> RunError {
+        RunError::File { verb, path, source }
+    }
+}
+
+impl From<EncryptionError> for RunError {
+    fn from(error: EncryptionError) -> RunError {
+        match error {
+            EncryptionError::File(error) => error.into(),
+            EncryptionError::Store(error) => error.into(),
+            EncryptionError::Random(error) => RunError::Random(error),
+            error => RunError::Encryption(error),
+        }
     }
 }
 

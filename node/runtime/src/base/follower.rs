@@ -7,9 +7,9 @@
 use std::path::PathBuf;
 
 use vigil_crdt::{BlockEntry, LogStore, StoreError};
+use vigil_data_dir::write_private;
 
 use crate::base::error::RunError;
-use crate::base::os::files::write_private;
 
 /// Number of entries that are read at once.
 const READ_BLOCKS: u64 = 256;
@@ -73,7 +73,7 @@ impl Bookmark {
 
     /// Replaces both at once, durably. `state` consists of whole lines.
     pub(crate) fn save(&self, position: u64, state: &str) -> Result<(), RunError> {
-        write_private(&self.path, &format!("{position}\n{state}{END}"))
+        Ok(write_private(&self.path, &format!("{position}\n{state}{END}"))?)
     }
 }
 

@@ -10,10 +10,11 @@ use vigil_backend::{Metrics, ProblemStatus};
 use vigil_respond::MemberProblem;
 
 /// The kinds of problem that subsystems report here.
-const KINDS: [MemberProblem; 10] = [
+const KINDS: [MemberProblem; 11] = [
     MemberProblem::Certificate,
     MemberProblem::Damaged,
     MemberProblem::Backup,
+    MemberProblem::ColdStorage,
     MemberProblem::RetentionStalled,
     MemberProblem::TooFewCopies,
     MemberProblem::Forwarding,

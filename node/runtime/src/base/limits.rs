@@ -14,18 +14,10 @@ pub(crate) const SAMPLE_DEFINITIONS_BYTES_MAX: usize = 64 * 1024 * 1024;
 pub(crate) const COLD_OBJECTS_OPEN_MAX: usize = 2_048;
 /// Permits for all transfers that queries make from cold storage. An object takes one for each MiB.
 pub(crate) const COLD_TRANSFER_PERMITS: u32 = 32;
-/// Memory for cached parts of the indexes in cold storage.
-pub(crate) const COLD_INDEX_CACHE_BYTES: usize = 64 * 1024 * 1024;
 /// Indexes in cold storage of which a node remembers whether and how they are encrypted.
 pub(crate) const COLD_INDEX_FORMS_MAX: usize = 16_384;
 /// Archive keys that a node takes from its own objects and passes on. Whoever can write to the store can add some.
 pub(crate) const COLD_KEYS_MAX: usize = 1_024;
-/// Bytes of listed terms in the index of an object; with more, it lists none.
-pub(crate) const COLD_DICTIONARY_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Size of the filter in the index of an object; a power of two.
-pub(crate) const COLD_FILTER_BYTES_MAX: usize = 32 * 1024 * 1024;
-/// Spans of time in the index of an object; the shortest pauses between them are left out.
-pub(crate) const COLD_TIME_SPANS_MAX: usize = 64;
 /// Queued queries of one client; further ones are refused immediately.
 pub const QUERIES_WAITING_MAX: usize = 64;
 /// Requests to holders that one client has under way. All clients have at most twice as many, which leaves a quarter of

@@ -7,12 +7,12 @@ use std::{fs, io};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use vigil_data_dir::{SUBSCRIPTIONS_BUNDLE_FILE, SUBSCRIPTIONS_DIR, write_private};
+use vigil_encryption::Notes;
 use vigil_model::cipher::Cipher;
 
-use crate::base::data_dir::{SUBSCRIPTIONS_BUNDLE_FILE, SUBSCRIPTIONS_DIR};
-use crate::base::encryption::Notes;
 use crate::base::error::RunError;
-use crate::base::os::files::{sync_dir, write_private};
+use crate::base::os::files::sync_dir;
 
 const EXTENSION: &str = ".json";
 
@@ -49,7 +49,7 @@ impl Files {
     /// Durable on return.
     pub(crate) fn save(&self, key: &str, value: &impl Serialize) -> Result<(), RunError> {
         create_dir(&self.0.dir)?;
-        self.0.write(&self.path(key), &serde_json::to_string(value).expect("plain fields have a JSON form"))
+        Ok(self.0.write(&self.path(key), &serde_json::to_string(value).expect("plain fields have a JSON form"))?)
     }
 
     pub(crate) fn remove(&self, key: &str) -> Result<(), RunError> {

@@ -9,10 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use vigil_data_dir::{RESTORED_FILE, write_private};
 
 use crate::base::cluster::peer_status::PeerRows;
-use crate::base::data_dir::RESTORED_FILE;
-use crate::base::os::files::write_private;
 use crate::base::worker::{Next, Outcome, Worker};
 
 /// How often to check whether the node is in sync with a member.

@@ -8,12 +8,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::Notify;
 use vigil_backend::SampleRefusal;
+use vigil_data_dir::DiskUsage;
+use vigil_data_dir::incarnations::Incarnations;
 use vigil_model::EventId;
 
 use crate::base::clock::Instant;
 use crate::base::health::Health;
-use crate::base::incarnations::Incarnations;
-use crate::base::os::disk_usage::DiskUsage;
 use crate::base::restore_marker::Restored;
 use crate::base::worker::{Latch, Signal, Workers};
 use crate::base::writing::receipts::RecentReceipts;

@@ -3,24 +3,28 @@
 pub(crate) mod ownership;
 
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Instant;
 
+use vigil_backup::is_unfinished;
 use vigil_crdt::control::{Control, LoadedBlock};
 use vigil_crdt::{LogStore, Recovered};
+use vigil_crdt_object_store::MARK;
 use vigil_crdt_rocksdb::{Options, RocksStore};
+use vigil_data_dir::{INDEX_DIR, LOG_DIR, file_modes, make_private_dir};
+use vigil_encryption::unlock;
 use vigil_index_tantivy::{PartitionOptions, Partitions, Verify};
+use vigil_model::NodeId;
 use vigil_model::cipher::Cipher;
 use vigil_settings::Settings;
 
 use crate::base::cluster::identity::Identity;
-use crate::base::data_dir::{INDEX_DIR, LOG_DIR, make_private_dir};
-use crate::base::encryption::{BodyEncryptor, unlock};
+use crate::base::encryption::BodyEncryptor;
 use crate::base::error::RunError;
-use crate::base::os::{file_modes, open_files};
+use crate::base::os::open_files;
 use crate::base::public_name::PublicName;
 use crate::base::started::Started;
-use crate::crdt::backup::directory::is_unfinished;
 use crate::crdt::erased::marks::Marks;
 use crate::crdt::integrity::audit::{DamageReports, watch_damage};
 use crate::crdt::interest::fold;
@@ -64,7 +68,7 @@ pub(crate) fn open(settings: &Settings) -> Result<Opened, RunError> {
         Arc::new(RocksStore::open(dir.join(LOG_DIR), &Options { cipher: cipher.clone(), ..store_options(settings) })?);
     let damage_reports = watch_damage(&store);
     #[cfg(unix)]
-    file_modes::tighten_cold_storage(&settings.cold_storage.location.to);
+    tighten_cold_storage(&settings.cold_storage.location.to);
     // The store's lock is held from here on, so no other process uses this directory.
     crate::crdt::backup::create::clean(dir);
     let mut identity = Identity::load(dir, &settings.name)?;
@@ -178,5 +182,15 @@ impl Opened {
     fn losses(&self) -> Vec<String> {
         let cut = self.recovered.cut.iter().map(|(log, seq, why)| format!("block {seq} of {log}: {why}"));
         cut.chain((!self.lost_end.is_empty()).then(|| self.lost_end.clone())).collect()
+    }
+}
+
+/// Tightens the permissions of cold storage if it is a directory. Runs in the background: a hanging network mount must
+/// not delay startup.
+fn tighten_cold_storage(to: &str) {
+    let Some(dir) = to.strip_prefix("file://").map(PathBuf::from) else { return };
+    let work = move || file_modes::tighten(&dir, |name| name == MARK || NodeId::parse(name).is_some());
+    if let Err(error) = std::thread::Builder::new().name("file-modes".to_owned()).spawn(work) {
+        tracing::warn!(%error, "cannot check the permissions of cold storage");
     }
 }

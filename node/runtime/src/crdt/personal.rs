@@ -1,8 +1,7 @@
 //! How the log shows that audit events hold the encrypted data of users.
 
 use vigil_crdt::control::Control;
-
-use crate::base::encryption::shared_keys::SharedKeys;
+use vigil_encryption::shared_keys::SharedKeys;
 
 /// The field of the audit event that holds the encrypted value, in Base64.
 pub(crate) const CIPHERTEXT: &str = "personal.ciphertext";

@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use crossbeam_channel::Sender;
 use vigil_backend::{Metrics, Status};
+use vigil_crdt::headers::sealed_before;
 use vigil_crdt::{CommitError, LogStore, Prunable, PrunedHeaders};
 use vigil_fate::headers::{keepers, needed};
 use vigil_gossip::Bound;
-use vigil_model::ranges;
-use vigil_model::{Class, LogId, NodeId, Timestamp};
+use vigil_model::{Class, LogId, NodeId, Timestamp, ranges};
 use vigil_node::Node;
 use vigil_settings::HeaderPruning;
 
@@ -20,7 +20,6 @@ use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
 use crate::base::error::RunError;
-use crate::base::headers::sealed_before;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};

@@ -8,11 +8,12 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
 use vigil_crdt::{Deletion, LogStore, Retired};
+use vigil_data_dir::DiskUsage;
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, LogId};
 use vigil_node::{BodyRanges, NoRoom, RetireWhy};
 
-use crate::base::os::disk_usage::DiskUsage;
+use crate::base::clock;
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::retention::RetentionTracker;
 use crate::export::lake::Lake;
@@ -100,7 +101,7 @@ impl Space {
     fn handle(&self, job: SpaceJob) -> CoreMessage {
         match job {
             SpaceJob::Check => {
-                let used = self.usage.measure(&self.dir);
+                let used = self.usage.measure(&self.dir, clock::now());
                 if self.is_nearly_full(used) && self.retention.relies_on_copies() {
                     // Only retention can remove the bodies that have expired on the other members.
                     self.retention.wake_up();
@@ -122,7 +123,8 @@ impl Space {
     /// Leaves out the bodies that the lake still waits for; they are proposed again later. Expiry never waits.
     fn without_unexported(&self, why: RetireWhy, log: &LogId, class: Class, seqs: Ranges) -> Ranges {
         let Some(end) = seqs.last().map(|last| last.end).filter(|_| why != RetireWhy::Age) else { return seqs };
-        let is_nearly_full = || self.max_disk.is_some() && self.is_nearly_full(self.usage.measure(&self.dir));
+        let is_nearly_full =
+            || self.max_disk.is_some() && self.is_nearly_full(self.usage.measure(&self.dir, clock::now()));
         let is_urgent = matches!(why, RetireWhy::Size | RetireWhy::FreeDisk) || is_nearly_full();
         ranges::clip(&seqs, 0..self.exported_until(log, class, end, is_urgent))
     }
@@ -248,7 +250,7 @@ mod tests {
                 lake: None,
             }
         };
-        let check = |space: Space| space.check(space.usage.measure(&space.dir));
+        let check = |space: Space| space.check(space.usage.measure(&space.dir, clock::now()));
         assert_eq!(check(space(None, 0)), Ok(()));
         assert_eq!(check(space(Some(1001), 0)), Ok(()));
         assert!(check(space(Some(1000), 0)).expect_err("full").to_string().contains("storage.max_disk"));

@@ -7,11 +7,11 @@ use std::io::{ErrorKind, Read};
 use tokio::sync::oneshot;
 use vigil_backend::{ArchiveImport, ClusterFailure};
 use vigil_crdt::archive::{ArchiveError, Decoder, Item};
+use vigil_data_dir::ERASURES_FILE;
 use vigil_model::{ClusterId, RequestId, Timestamp};
 use vigil_node::Node;
 
 use super::service::ErasureSubsystem;
-use crate::base::data_dir::ERASURES_FILE;
 use crate::base::error::RunError;
 use crate::base::wait::Attempts;
 use crate::base::writing::message::{CoreMessage, send_to_core};

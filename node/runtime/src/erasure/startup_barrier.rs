@@ -9,13 +9,13 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 use vigil_crdt::control::Control;
+use vigil_fate::mask::ErasureMask;
 use vigil_model::RequestId;
 
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::shared::Shared;
 use crate::base::wait;
-use crate::crdt::erased::mask::ErasureMask;
 
 /// How long to wait for a member to connect. Most nodes that are alone for this long stay so.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);

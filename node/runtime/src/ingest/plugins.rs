@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use vigil_backend::Metrics;
+use vigil_data_dir::PLUGINS_DIR;
 use vigil_plugins::{PluginState, PluginStatus, Plugins, Storage};
 use vigil_respond::MemberProblem;
 use vigil_settings::Settings;
 
 use crate::base::cluster::members::Members;
-use crate::base::data_dir::PLUGINS_DIR;
 use crate::base::error::RunError;
 use crate::base::health::Problem;
 use crate::base::shared::Shared;

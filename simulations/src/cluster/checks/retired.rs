@@ -48,7 +48,7 @@ impl Cluster<'_> {
         asked: &[Range<u64>],
         dropped: &[Range<u64>],
     ) -> CheckResult {
-        let deleted = ranges::subtract(asked, &ranges::subtract(asked, dropped));
+        let deleted = ranges::common(asked, dropped);
         self.promises.note_expired(log, class, &deleted);
         self.note_retired(who, log, class, &deleted)
     }

@@ -134,7 +134,7 @@ impl Cluster<'_> {
         for bodies in process.replica(now).awaited(|author: &NodeId| process.node.gossip().fetches(author)) {
             let Some(unheld) = self.unheld(who, &bodies) else { continue };
             let replica = self.running(who).replica(now);
-            let seqs = replica.past_their_age(&replica.hopeless(bodies.log, bodies.class, &unheld));
+            let seqs = replica.to_give_up(bodies.log, bodies.class, &unheld);
             if !seqs.is_empty() {
                 self.propose(who, replica.why_given_up(&bodies.log), BodyRanges { seqs, ..bodies })?;
             }

@@ -2109,6 +2109,8 @@ export type Imported = {
   deleted_events: number;
   /** Blocks of metrics that retention has deleted, although the present rules would keep them. They cannot be recovered. */
   deleted_metric_blocks: number;
+  /** Deleted events that were left out because another member still holds them, and this node does not keep copies of them. */
+  events_elsewhere: number;
   /** Deleted events that were left out because they are too old for the present rules too. */
   expired_events: number;
   /** Why other such objects, for which the archive has events, were not rewritten. */
@@ -2119,7 +2121,7 @@ export type Imported = {
   new_events: number;
   /** Deleted events that were left out because an earlier import has stored them again. */
   recovered_before: number;
-  /** Deleted events that this import has stored again, as new events. */
+  /** Deleted events that this import has stored again. They are new events, unless a member still held them. */
   recovered_events: number;
   /** Number of damaged or missing cold storage objects that were rewritten from the imported events. */
   repaired_objects: number;

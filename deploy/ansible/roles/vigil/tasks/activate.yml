@@ -44,7 +44,12 @@
 
     - name: Wait until it has caught up
       ansible.builtin.command: vigil sync --wait --timeout {{ vigil_wait_seconds }}s
+      register: vigil_sync
       changed_when: false
+      # The member that holds some events may not be linked again yet.
+      until: vigil_sync.rc == 0 or 'no_holder' not in vigil_sync.stderr
+      delay: 2
+      retries: "{{ vigil_wait_seconds | int // 2 }}"
 
 - name: Record the fingerprint
   ansible.builtin.copy: *fingerprint

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use vigil_action_queue::State;
+use vigil_data_dir::{APPROVALS_FILE, write_private};
 use vigil_model::{Severity, Timestamp};
 use vigil_respond::{Envelope, MessageKind, Notice, Status};
 use vigil_workflows::runs::derive_key;
@@ -16,8 +17,6 @@ use vigil_workflows::runs::derive_key;
 use super::Desk;
 use super::views::summary;
 use crate::base::clock;
-use crate::base::data_dir::APPROVALS_FILE;
-use crate::base::os::files::write_private;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 

@@ -17,7 +17,6 @@ use super::executor::{self, CallError};
 use super::views::find;
 use super::{Desk, invalid, wait_for};
 use crate::base::clock;
-use crate::base::cluster::identity;
 use crate::base::task::{blocking, flat};
 
 impl Desk {
@@ -199,5 +198,5 @@ fn refused(why: &str) -> ClusterFailure {
 }
 
 pub(super) fn random_key() -> Result<[u8; 16], ClusterFailure> {
-    identity::random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))
+    vigil_encryption::random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))
 }

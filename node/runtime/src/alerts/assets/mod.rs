@@ -16,13 +16,13 @@ use vigil_accounts::personal::{self, Topic};
 use vigil_assets::{Inventory, Page, Rewrite};
 use vigil_backend::{AccountStore, ClusterFailure, FailureKind, fail};
 use vigil_crdt::control::{Control, DocumentsOfKind};
+use vigil_encryption::random;
 use vigil_model::RequestId;
 use vigil_respond::Settings;
 
 pub(super) use self::service::shown_affected;
 pub(super) use self::upkeep::start as start_upkeep;
 use crate::base::clock::Instant;
-use crate::base::cluster::identity::random;
 use crate::base::cluster::members::Members;
 use crate::base::task::blocking;
 use crate::node::access::accounts::Accounts;

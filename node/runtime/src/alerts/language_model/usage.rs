@@ -5,9 +5,7 @@ use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
 use vigil_assistant::{DailyUsage, ModelError};
-
-use crate::base::data_dir::ASSISTANT_USAGE_FILE;
-use crate::base::os::files::write_private;
+use vigil_data_dir::{ASSISTANT_USAGE_FILE, write_private};
 
 pub(super) struct Usage {
     file: PathBuf,

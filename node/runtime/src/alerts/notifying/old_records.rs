@@ -8,12 +8,12 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use vigil_crdt::{LogStore, StoreError};
+use vigil_data_dir::SILENCES_FILE;
 use vigil_model::{BlockRef, Class, EventId, LogId, Record, Timestamp};
 use vigil_respond::Incidents;
 use vigil_respond::limits::recent_since;
 
 use crate::base::class_reader::{ClassReader, DAY_MS, is_retry_due, visit_block};
-use crate::base::data_dir::SILENCES_FILE;
 use crate::base::follower::Bookmark;
 
 /// Interval between updates. The next start reads the findings since the last one.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use vigil_backend::{ClusterFailure, DeliveryStatus, FailureKind, fail, run_blocking};
+use vigil_encryption::random;
 use vigil_model::{IncidentId, Severity, Timestamp};
 use vigil_respond::channel::Receipt;
 use vigil_respond::escalation::{Plan, Stage};
@@ -13,7 +14,6 @@ use vigil_respond::{Inquiry, Labels, Notice, OWN_LABELS, Outcome, Settings, Stat
 use super::delivery::Courier;
 use crate::alerts::state::AlertState;
 use crate::base::clock;
-use crate::base::cluster::identity::random;
 
 /// Notifies all channels concurrently and waits for their responses. `receiver` overrides the routes.
 pub(super) async fn send(

@@ -14,7 +14,6 @@ use vigil_status_page::{Draft, InvalidDraft, Moment, Notice, NoticeView, Page, R
 use super::StatusPages;
 use super::store::Stored;
 use crate::base::clock;
-use crate::base::cluster::identity;
 use crate::base::task::{blocking, flat, spawned};
 
 type Answer<'a, T> = Boxed<'a, Result<T, ClusterFailure>>;
@@ -185,7 +184,7 @@ fn unknown_link() -> ClusterFailure {
 }
 
 fn random_hex<const BYTES: usize>() -> Result<String, ClusterFailure> {
-    let bytes = identity::random::<BYTES>();
+    let bytes = vigil_encryption::random::<BYTES>();
     Ok(HEXLOWER
         .encode(&bytes.map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))?))
 }

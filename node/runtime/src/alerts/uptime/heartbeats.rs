@@ -15,7 +15,6 @@ use vigil_uptime::{Entry, Signal};
 use super::Uptime;
 use crate::base::clock;
 use crate::base::clock::Instant;
-use crate::base::cluster::identity;
 use crate::base::writing::admin::not_written;
 
 /// Scrubbing knows it, so a cron daemon's log line does not give the URL away.
@@ -51,7 +50,7 @@ impl Uptime {
         if !rotate && let Some(secret) = self.stored_secret(id)? {
             return Ok(String::from_utf8_lossy(&secret).into_owned());
         }
-        let random = identity::random::<16>();
+        let random = vigil_encryption::random::<16>();
         let random =
             random.map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))?;
         let secret = format!("{SECRET_PREFIX}{}", HEXLOWER.encode(&random));

@@ -16,7 +16,6 @@ use vigil_model::EventId;
 use vigil_settings::Settings;
 
 use crate::alerts::state::AlertState;
-use crate::base::cluster::identity;
 use crate::base::cluster::members::Members;
 use crate::base::shared::Shared;
 use crate::base::subsystem::Foundation;
@@ -50,7 +49,7 @@ pub(crate) fn setup_code(settings: &Settings, is_open: bool, has_tokens: bool) -
     if !is_reachable || is_open || has_tokens {
         return None;
     }
-    let bytes = identity::random::<20>().ok()?;
+    let bytes = vigil_encryption::random::<20>().ok()?;
     Some(BASE32_NOPAD.encode(&bytes).to_ascii_lowercase())
 }
 

@@ -8,11 +8,10 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 use vigil_crdt::control::Control;
+use vigil_data_dir::{HOME_FILE, write_private};
 use vigil_model::{ClusterId, NodeId};
 
-use crate::base::data_dir::HOME_FILE;
 use crate::base::error::RunError;
-use crate::base::os::files::write_private;
 
 /// A member to contact before the log lists any.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,7 +83,7 @@ impl Home {
             edge: self.edge,
         };
         let text = serde_json::to_string_pretty(&written).expect("plain data");
-        write_private(&dir.join(HOME_FILE), &format!("{text}\n"))
+        Ok(write_private(&dir.join(HOME_FILE), &format!("{text}\n"))?)
     }
 }
 

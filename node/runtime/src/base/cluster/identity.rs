@@ -4,12 +4,12 @@ use std::fs;
 use std::path::Path;
 
 use ed25519_dalek::SigningKey;
+use vigil_data_dir::{HOME_FILE, KEY_FILE, NAME_FILE, write_private};
+use vigil_encryption::random;
 use vigil_model::{Epoch, Hash, LogId, NodeId};
 
 use super::home_cluster::Home;
-use crate::base::data_dir::{HOME_FILE, KEY_FILE, NAME_FILE};
 use crate::base::error::RunError;
-use crate::base::os::files::write_private;
 
 /// Part of the names of the files that a node sets aside when it leaves its cluster.
 const LEFT_MARK: &str = ".left-";
@@ -88,13 +88,6 @@ pub(crate) fn has_left(dir: &Path) -> Result<bool, RunError> {
     let retired_key = format!("{KEY_FILE}{LEFT_MARK}");
     let entries = fs::read_dir(dir).map_err(|error| RunError::file("list", dir, error))?;
     Ok(entries.flatten().any(|entry| entry.file_name().to_string_lossy().starts_with(&retired_key)))
-}
-
-/// Returns random bytes from the operating system.
-pub(crate) fn random<const N: usize>() -> Result<[u8; N], RunError> {
-    let mut bytes = [0; N];
-    getrandom::fill(&mut bytes).map_err(RunError::Random)?;
-    Ok(bytes)
 }
 
 fn parse_key(path: &Path, text: &str) -> Result<SigningKey, RunError> {

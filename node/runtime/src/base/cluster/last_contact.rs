@@ -6,13 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use vigil_data_dir::{LAST_CONTACT_FILE, write_private};
 use vigil_model::{NodeId, Timestamp};
 
 use super::peer_snapshot::PeersSnapshot;
 use super::peer_status::PeerRows;
 use crate::base::clock::Instant;
-use crate::base::data_dir::LAST_CONTACT_FILE;
-use crate::base::os::files::write_private;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Next, Outcome, Plan, Worker};
 

@@ -9,11 +9,10 @@ use std::time::{Duration, Instant};
 
 use vigil_crdt::{CommitError, LogStore};
 use vigil_crdt_rocksdb::RocksStore;
+use vigil_encryption::{EncryptionError, mark_fully_encrypted};
 use vigil_model::{Backoff, Class};
 
-use super::ring::mark_fully_encrypted;
 use super::subsystem::EncryptionProgress;
-use crate::base::error::RunError;
 use crate::base::shared::Shared;
 use crate::base::subsystem::Tasks;
 use crate::base::wait::Attempts;
@@ -31,7 +30,7 @@ enum MigrationError {
     Store(#[from] CommitError),
     /// The key file does not say yet that all bodies are encrypted.
     #[error(transparent)]
-    NotRecorded(#[from] RunError),
+    NotRecorded(#[from] EncryptionError),
 }
 
 /// Encrypts existing plaintext bodies.

@@ -62,6 +62,7 @@ pub(super) fn targets(module: LogModule) -> &'static [&'static str] {
             "vigil_lake_parquet",
             "vigil_runtime::crdt::backup",
             "vigil_runtime::crdt::rebuild",
+            "vigil_backup",
             "vigil_crdt_rocksdb",
             "vigil_index_tantivy",
         ],
@@ -83,6 +84,7 @@ mod tests {
             let (package, module) = target.split_once("::").unwrap_or((target, "lib"));
             let folder = match package {
                 "vigil_runtime" => "node/runtime".to_owned(),
+                "vigil_backup" => "crdt/backup".to_owned(),
                 "vigil_plugins" => "ingest/plugins".to_owned(),
                 "vigil_lake_parquet" => "export/lake/parquet".to_owned(),
                 other => other.trim_start_matches("vigil_").replace('_', "/"),

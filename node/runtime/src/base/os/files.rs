@@ -1,12 +1,10 @@
-//! Reads small files, and replaces them atomically.
+//! Reads small files, and notices when they change.
 
 use std::fs;
 use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::SystemTime;
-
-use vigil_os::Durability;
 
 use crate::base::error::RunError;
 
@@ -37,12 +35,6 @@ pub(crate) fn read_secrets(path: &Path) -> io::Result<String> {
         return Err(io::Error::other(format!("it has more than {SECRET_FILE_BYTES_MAX} bytes")));
     }
     Ok(text)
-}
-
-/// Writes a file that only its owner can read, syncing it before renaming it into place.
-pub(crate) fn write_private(path: &Path, text: &str) -> Result<(), RunError> {
-    vigil_os::replace(path, text.as_bytes(), vigil_os::PRIVATE, Durability::Durable)
-        .map_err(|error| RunError::file("write", path, error))
 }
 
 /// Syncs the parent directory so that the file's name survives a power cut.

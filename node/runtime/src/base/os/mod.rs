@@ -2,8 +2,6 @@
 
 pub(crate) mod addresses;
 pub(crate) mod cpu;
-pub(crate) mod disk_usage;
-pub(crate) mod file_modes;
 pub(crate) mod files;
 pub(crate) mod loopback;
 pub(crate) mod memory;

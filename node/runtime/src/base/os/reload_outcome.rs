@@ -7,7 +7,7 @@ use std::io;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
-use crate::base::data_dir::RELOAD_REQUEST_PREFIX;
+use vigil_data_dir::RELOAD_REQUEST_PREFIX;
 
 /// How a reload of the settings has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

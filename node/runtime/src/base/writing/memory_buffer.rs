@@ -118,11 +118,11 @@ impl MemoryBuffer {
     }
 
     /// Drops the oldest blocks until at most `bytes_max` remain, and returns the remaining bytes. Used while the index
-    /// is far behind; dropped blocks are read from the log instead.
-    pub(crate) fn shorten(&self, bytes_max: u64) -> u64 {
+    /// is far behind; dropped blocks are read from the log instead. Those after the local sequence number `until` stay.
+    pub(crate) fn shorten(&self, bytes_max: u64, until: u64) -> u64 {
         let mut inner = self.inner.write();
         while inner.bytes > bytes_max {
-            let Some(block) = inner.blocks.pop_front() else { break };
+            let Some(block) = inner.blocks.pop_front_if(|block| block.local_seq <= until) else { break };
             inner.bytes -= block.bytes;
         }
         inner.bytes

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use vigil_crdt::control::{self, Entry};
 use vigil_crdt::{EncodedBody, LogStore, Summary};
+use vigil_encryption::random;
 use vigil_gossip::Fault;
 use vigil_model::{BodyDigest, Class, Records, SaltSeed, SignedHeader, Timestamp};
 use vigil_node::Checked;
 
-use crate::base::cluster::identity::random;
 use crate::base::writing::memory_buffer::BufferedBody;
 
 /// Result of a check: metadata for the state machine, bytes for the writer.

@@ -8,10 +8,10 @@ use std::time::Duration;
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 use vigil_backend::{BackupRequest, BackupSet, BackupSetTask};
+use vigil_backup::{Contribution, Manifest, Verifier, judge_set};
 use vigil_model::NodeId;
 
 use super::create::BackupRun;
-use super::directory::{Contribution, Manifest, Verifier, judge_set};
 use super::service::BackupService;
 use crate::base::calls::{CallError, Kind};
 use crate::base::task::blocking;

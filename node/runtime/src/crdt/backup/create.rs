@@ -10,8 +10,10 @@ use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use vigil_backend::{BackupDone, BackupProgress, BackupRequest, ClusterFailure, FailureKind, KnownErasure, fail};
+use vigil_backup::{BackupError, Extent, Job, LogEnd, Manifest, Progress, Written, is_in_bucket, stage_state};
 use vigil_crdt::control::Request;
 use vigil_crdt::{CommitError, LogHead};
+use vigil_data_dir::{CHECKPOINT_DIR, LOG_DIR};
 use vigil_model::RequestId;
 
 use super::lacks::Holdings;
@@ -19,10 +21,6 @@ use super::prune::{Pruned, prune};
 use super::service::BackupService;
 use super::{erased, redundancy};
 use crate::base::clock;
-use crate::base::data_dir::{CHECKPOINT_DIR, LOG_DIR};
-use crate::crdt::backup::directory::{
-    BackupError, Extent, Job, LogEnd, Manifest, Progress, Written, is_in_bucket, stage_state,
-};
 
 /// Removes the staged backup, including one that an interrupted process has left.
 pub(crate) fn clean(data_dir: &Path) {
@@ -153,7 +151,7 @@ impl BackupRun<'_> {
         let key = &self.service.identity.key;
         let stage = &data_dir.join(CHECKPOINT_DIR);
         clean(data_dir);
-        stage_state(data_dir, stage, key, identity).map_err(|error| failed(&error))?;
+        stage_state(data_dir, stage, key, identity, clock::now()).map_err(|error| failed(&error))?;
         let checkpoint = stage.join(LOG_DIR);
         self.service.store.checkpoint(&checkpoint).map_err(|error| match error {
             CommitError::Full(_) => {

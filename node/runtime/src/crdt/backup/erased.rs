@@ -10,15 +10,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::Notify;
+use vigil_backup::{Backup, Manifest, Stamp, Stores, is_in_bucket};
 use vigil_crdt::control::{Control, Erasures, Op, RemainsReport};
+use vigil_data_dir::{BACKUP_PLACES_FILE, RESCUED_PREFIX, write_private};
 use vigil_model::{NodeId, RequestId, Timestamp};
 
-use super::directory::{Backup, Manifest, Stamp, Stores, is_in_bucket};
 use super::redundancy::noted_backup;
 use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
-use crate::base::data_dir::{BACKUP_PLACES_FILE, RESCUED_PREFIX};
-use crate::base::os::files::write_private;
 use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Worker};
 use crate::base::writing::admin::Admin;

@@ -9,6 +9,7 @@ use futures::{StreamExt, stream};
 use tokio::sync::mpsc;
 use vigil_backend::{Absence, ArchiveSelection, ClusterFailure, FailureKind, Obstacle, Pieces, fail};
 use vigil_crdt::archive::{Encoder, Manifest, Stretch};
+use vigil_crdt::headers::{self, held, sealed_before};
 use vigil_crdt::limits::ARCHIVE_LOGS_MAX;
 use vigil_crdt::subtrees::Subtrees;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
@@ -18,7 +19,7 @@ use vigil_model::{BlockRef, Class, ClassSet, ClusterId, LogNumber, NodeId};
 
 use crate::base::clock;
 use crate::base::follower::LogFollower;
-use crate::base::headers::{self, held, sealed, sealed_before};
+use crate::base::headers::sealed;
 use crate::crdt::signed_bodies::{BlockId, ColdReads, SignedBodies};
 
 /// Bytes buffered before a chunk is sent.

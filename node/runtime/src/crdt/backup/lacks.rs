@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use vigil_backup::{Extent, Lack};
 use vigil_crdt::LogHead;
 use vigil_fate::{Fate, Stretch, stretches};
 use vigil_model::{Class, ClassSet, LogId, Timestamp, ranges};
 use vigil_query::TimeRange;
 
-use super::directory::{Extent, Lack};
 use super::redundancy;
 use super::service::BackupService;
 

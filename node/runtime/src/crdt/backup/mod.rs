@@ -2,7 +2,6 @@
 
 mod cluster;
 pub(crate) mod create;
-pub mod directory;
 pub(crate) mod erased;
 pub(crate) mod export;
 pub(crate) mod import;

@@ -8,11 +8,11 @@ use std::cell::LazyCell;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use vigil_backup::{Backup, BackupError, LogEnd, Manifest, Verifier};
 use vigil_fate::floor;
 use vigil_model::{Class, ClassSet, LogId};
 
 use super::service::BackupService;
-use crate::crdt::backup::directory::{Backup, BackupError, LogEnd, Manifest, Verifier};
 use crate::crdt::cold_storage::{ColdStorageError, name};
 
 /// The result of pruning surplus backups.

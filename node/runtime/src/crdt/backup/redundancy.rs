@@ -11,18 +11,17 @@ use std::path::{Path, PathBuf};
 
 use tokio::sync::oneshot;
 use vigil_backend::{ClusterFailure, Redundancy};
+use vigil_backup::{Backup, BackupError, Manifest, Stores};
 use vigil_crdt::control::{ColdObject, Profile};
 use vigil_crdt::{LogHead, LogStore};
+use vigil_data_dir::{LAST_BACKUP_FILE, write_private};
 use vigil_fate::{floor, listed};
 use vigil_model::{Class, ClassSet, LogId, Timestamp};
 use vigil_node::Node;
 
 use super::service::BackupService;
-use crate::base::data_dir::LAST_BACKUP_FILE;
-use crate::base::os::files::write_private;
 use crate::base::task::{blocking, flat};
 use crate::base::writing::message::{CoreMessage, send_to_core};
-use crate::crdt::backup::directory::{Backup, BackupError, Manifest, Stores};
 
 /// Why a copy would be lost together with the data.
 const SAME_DISK: &str = "it is on the file system of the data";

@@ -7,20 +7,19 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use vigil_backend::{BackupBackend, BackupDone, BackupRequest, BackupSchedule, ClusterFailure};
+use vigil_backup::{Stores, is_in_bucket};
+use vigil_data_dir::{BACKUP_SCHEDULE_FILE, write_private};
 use vigil_model::units::span_round;
 use vigil_model::{Backoff, Class, RecordBuilder, Records, Timestamp, Value};
 use vigil_respond::MemberProblem;
 use vigil_settings::BackupSettings;
 
 use super::create::remark;
-use super::directory::{Stores, is_in_bucket};
 use super::redundancy::noted_backup;
 use super::service::BackupService;
 use crate::base::clock;
 use crate::base::clock::Instant;
-use crate::base::data_dir::BACKUP_SCHEDULE_FILE;
 use crate::base::health::Problem;
-use crate::base::os::files::write_private;
 use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Worker};
 use crate::base::writing::admin::Admin;

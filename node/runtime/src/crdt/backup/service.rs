@@ -12,12 +12,12 @@ use vigil_backend::{
     BackupSet, BackupSetTask, Boxed, ClusterFailure, DeletedEvents, FailureKind, Metrics, Pieces, RebuildRequest,
     RebuildStatus, Redundancy, Status, fail,
 };
+use vigil_backup::{Progress, Stores};
 use vigil_crdt::LogStore;
 use vigil_model::ClusterId;
 use vigil_settings::BackupSettings;
 
 use super::create::{BackupRun, progress};
-use super::directory::{Progress, Stores};
 use super::erased::Reporter;
 use super::export::Selection;
 use super::import::Importer;
@@ -78,7 +78,7 @@ impl BackupService {
     ) -> BackupService {
         let service = BackupService {
             reader,
-            stores: Stores::of(&foundation.settings),
+            stores: Stores::new(&foundation.settings.backup_store, &foundation.settings.outbound),
             identity: foundation.identity.clone(),
             store: foundation.store.clone(),
             shared: foundation.shared.clone(),
@@ -96,6 +96,7 @@ impl BackupService {
             schedule: foundation.settings.backup.clone(),
         };
         service.serve_members();
+        super::recovery::notes::serve(&service);
         service
     }
 }

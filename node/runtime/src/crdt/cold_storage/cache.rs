@@ -7,15 +7,14 @@ use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use vigil_cold::object::Opened;
 use vigil_crdt::control::ColdObject;
+use vigil_encryption::{OneKey, random};
 use vigil_model::cipher::{Key, Note};
 use vigil_model::{Class, Hash, Timestamp};
 
 use super::ColdStorage;
 use super::error::ColdStorageError;
-use super::object::Opened;
-use crate::base::cluster::identity::random;
-use crate::base::encryption::OneKey;
 use crate::base::limits::COLD_OBJECTS_OPEN_MAX;
 
 /// The bodies of a verified object, in an unlinked file that disappears with its last reader.

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::base::data_dir::DAMAGED_OBJECTS_FILE;
-use crate::base::os::files::write_private;
+use vigil_data_dir::{DAMAGED_OBJECTS_FILE, write_private};
 
 #[derive(Default)]
 pub(super) struct Broken {

@@ -9,6 +9,8 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use vigil_backend::Handover;
+use vigil_cold::index;
+use vigil_cold::object::name;
 use vigil_crdt::control::ColdObject;
 use vigil_fate::stretches;
 use vigil_model::ranges::{self, Ranges};
@@ -18,8 +20,6 @@ use vigil_node::Node;
 
 use super::ColdStorage;
 use super::error::ColdStorageError;
-use super::index;
-use super::object::name;
 use crate::base::calls::{CallRefusal, Calls, Kind};
 use crate::base::task::blocking;
 

@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
+use vigil_cold::index;
+use vigil_cold::object::{self, ObjectName, Opened, name};
+use vigil_cold::pack::{Bodies, ErasureFilter, Packer, erase_all};
 use vigil_crdt::control::{ColdObject, Control, Request};
 use vigil_model::{Class, ClassSet, LogId, NodeId, RequestId};
 
+use super::ColdStorage;
 use super::error::ColdStorageError;
-use super::object::{self, ObjectName, Opened, name};
-use super::pack::{Bodies, ErasureFilter, Packer, erase_all};
 use super::repair::is_here;
-use super::{ColdStorage, index};
 use crate::crdt::retention::hold_filter;
 
 impl ColdStorage {

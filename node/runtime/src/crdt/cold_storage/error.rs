@@ -1,11 +1,11 @@
 //! The errors of cold storage. Their messages appear in the status, in query results and in erasure reports.
 
 use vigil_backend::ClusterFailure;
-use vigil_crdt::archive::ArchiveError;
+use vigil_cold::InvalidObject;
 use vigil_crdt::{BlockError, StoreError};
 use vigil_crdt_object_store::{MARK, ObjectsError};
+use vigil_encryption::EncryptionError;
 
-use crate::base::error::RunError;
 use crate::crdt::retention::ClockJump;
 
 /// A failed operation on cold storage.
@@ -75,7 +75,7 @@ pub(crate) enum ColdStorageError {
     #[error("nothing is uploaded until the recovery key is confirmed with: vigil archive encrypt --recovery-key FILE")]
     UnconfirmedRecoveryKey,
     #[error("cannot encrypt: {0}")]
-    Random(#[source] Box<RunError>),
+    Random(#[source] Box<EncryptionError>),
 
     // Repairing an object.
     #[error(
@@ -111,8 +111,14 @@ pub(crate) enum ColdStorageError {
 }
 
 impl ColdStorageError {
-    pub(super) fn random(error: RunError) -> ColdStorageError {
+    pub(super) fn random(error: EncryptionError) -> ColdStorageError {
         ColdStorageError::Random(Box::new(error))
+    }
+
+    /// Whether this node was not meant to have the object.
+    pub(crate) fn is_of_other_store(&self) -> bool {
+        use ColdStorageError::{InOtherStore, LeftWithAuthor, NotConfigured, Restricted};
+        matches!(self, NotConfigured | Restricted | InOtherStore { .. } | LeftWithAuthor { .. })
     }
 
     /// Whether an object must be restored before it can be read.
@@ -126,34 +132,6 @@ impl ColdStorageError {
 pub(crate) enum NoLocalCopy {
     #[error("its log is not on this disk")]
     NoLog,
-    #[error(transparent)]
-    Store(#[from] StoreError),
-}
-
-/// The reason why the bytes of an object are rejected.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum InvalidObject {
-    #[error("its contents do not match its listing")]
-    DiffersFromListing,
-    #[error("its contents do not match its name")]
-    DiffersFromName,
-    #[error("it is empty")]
-    Empty,
-    #[error("no events are in it")]
-    NoEvents,
-    #[error("a header is missing in it")]
-    MissingHeader,
-    #[error("bodies are missing in it")]
-    MissingBodies,
-    #[error("block {seq} is not the one that is held here")]
-    ForeignBlock { seq: u64 },
-    #[error("it has other blocks than its name says")]
-    OtherBlocks,
-    #[error(transparent)]
-    Archive(#[from] ArchiveError),
-    #[error(transparent)]
-    Block(#[from] BlockError),
-    /// The local headers to compare it with are unreadable.
     #[error(transparent)]
     Store(#[from] StoreError),
 }

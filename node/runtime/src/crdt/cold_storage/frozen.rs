@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use vigil_cold::object::ObjectName;
 use vigil_model::{Class, NodeId};
 
 use super::ColdStorage;
-use super::object::ObjectName;
 
 /// The names of the frozen objects that something waits for.
 #[derive(Default)]

@@ -5,11 +5,10 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use vigil_crdt::Layout;
+use vigil_data_dir::{COLUMN_READERS_FILE, write_private};
 use vigil_model::NodeId;
 
 use super::ColdStorage;
-use crate::base::data_dir::COLUMN_READERS_FILE;
-use crate::base::os::files::write_private;
 
 /// The members that read columns when they last greeted this node. They are remembered across restarts, because a
 /// member may be offline for long.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use vigil_cold::object::name;
 use vigil_crdt::control::ColdObject;
 use vigil_crdt::transfer::WireBody;
 use vigil_fate::LegalHolds;
@@ -9,7 +10,6 @@ use vigil_model::{BlockRef, Class, LogId};
 
 use super::ColdStorage;
 use super::error::ColdStorageError;
-use super::object::name;
 use crate::crdt::retention::hold_filter;
 
 impl ColdStorage {

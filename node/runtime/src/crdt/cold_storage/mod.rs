@@ -17,9 +17,7 @@ mod index;
 mod layout;
 mod legal_holds;
 mod lost;
-mod object;
 mod orphans;
-mod pack;
 mod query;
 mod removed_members;
 mod repair;
@@ -32,29 +30,33 @@ mod voided;
 mod worker;
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use crossbeam_channel::Sender;
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use vigil_client::ColdStorageTransport;
+use vigil_cold::index::{IndexCache, name_for, object_of};
+pub(crate) use vigil_cold::object::name;
+use vigil_cold::object::{self, Opened};
+use vigil_cold::pack::Packer;
 use vigil_crdt::control::{ColdObject, Op};
 use vigil_crdt::{Layout, LogStore};
-use vigil_crdt_object_store::{Objects, ObjectsError};
+use vigil_crdt_object_store::{MARK, Objects, ObjectsError};
+use vigil_encryption::envelope::stored_bytes;
 use vigil_model::{Class, Hash, LogId};
 use vigil_settings::ColdStorageSettings;
 
 use self::cache::Cache;
 use self::encryption::Encryption;
 pub(crate) use self::error::ColdStorageError;
-use self::index::{IndexCache, IndexForm};
+use self::index::IndexForm;
 use self::layout::ColumnReaders;
-use self::object::Opened;
-pub(crate) use self::object::name;
-use self::pack::Packer;
 pub(crate) use self::query::FetchedData;
 pub(crate) use self::repair::Repairs;
 pub(crate) use self::search::ColdMatches;
@@ -66,13 +68,16 @@ use crate::base::clock;
 use crate::base::cluster::identity::Identity;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
-use crate::base::encryption::envelope::stored_bytes;
 use crate::base::limits::{COLD_INDEX_FORMS_MAX, COLD_TRANSFER_PERMITS};
 use crate::base::shared::Shared;
 use crate::base::subsystem::Foundation;
+use crate::base::wait;
 use crate::base::writing::admin::Admin;
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::retention::RetentionTracker;
+
+/// How long a request may take before the store is probed, and how long the probe may take.
+const SILENCE_MAX: Duration = Duration::from_secs(5);
 
 /// What the store has under the name of a listed object.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -197,10 +202,26 @@ impl ColdStorage {
     fn wait<T>(&self, operation: impl Future<Output = Result<T, ObjectsError>>) -> Result<T, ColdStorageError> {
         self.runtime.block_on(async {
             tokio::select! {
-                answer = operation => Ok(answer?),
+                answer = operation => {
+                    if answer.is_ok() {
+                        self.note_silence(false);
+                    }
+                    Ok(answer?)
+                }
+                never = self.watch_for_silence() => match never {},
                 () = self.shared.stopping.wait() => Err(ColdStorageError::Stopping),
             }
         })
+    }
+
+    /// A large transfer may take long, so a small request beside it shows whether the store still answers.
+    async fn watch_for_silence(&self) -> Infallible {
+        loop {
+            wait::before_retry(SILENCE_MAX).await;
+            let Ok(objects) = self.opened() else { continue };
+            let answer = tokio::time::timeout(SILENCE_MAX, objects.size(MARK)).await;
+            self.note_silence(answer.is_err());
+        }
     }
 
     fn is_stopping(&self) -> bool {
@@ -335,8 +356,8 @@ impl ColdStorage {
 
     /// Removes an object that is no longer needed and its index, or an index alone.
     fn remove(&self, name: &str) -> Result<(), ColdStorageError> {
-        if index::object_of(name).is_none() {
-            self.wait(self.opened()?.remove(&index::name_for(name)))?;
+        if object_of(name).is_none() {
+            self.wait(self.opened()?.remove(&name_for(name)))?;
         }
         self.wait(self.opened()?.remove(name))?;
         self.tracker.broken.lock().remove(name);

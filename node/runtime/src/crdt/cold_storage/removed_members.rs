@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use vigil_cold::object::{ObjectName, name};
 use vigil_crdt::control::{ColdObject, Control, Op};
 use vigil_crdt::limits::COLD_OBJECTS_PER_RECORD_MAX;
 use vigil_model::{NodeId, Timestamp, ranges};
 
 use super::ColdStorage;
 use super::error::ColdStorageError;
-use super::object::{ObjectName, name};
 use crate::crdt::retention::hold_filter;
 
 /// What the worker remembers about removed members.

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use vigil_cold::object::{ObjectName, name};
+use vigil_cold::pack::{Bodies, ErasureFilter, Packer};
 use vigil_crdt::LogStore;
 use vigil_crdt::control::ColdObject;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
@@ -10,8 +12,6 @@ use vigil_model::{Class, LogId, ranges};
 
 use super::ColdStorage;
 use super::error::{ColdStorageError, NoLocalCopy};
-use super::object::{ObjectName, name};
-use super::pack::{Bodies, ErasureFilter, Packer};
 use crate::crdt::retention::hold_filter;
 
 impl ColdStorage {

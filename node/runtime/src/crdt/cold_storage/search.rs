@@ -5,6 +5,8 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
+use vigil_cold::index;
+use vigil_cold::object::name;
 use vigil_crdt::control::ColdObject;
 use vigil_index::Prune;
 use vigil_model::{Class, ClassSet, EventId, NodeId, RequestId};
@@ -13,8 +15,7 @@ use vigil_query::{Filter, Permission, Query, TimeRange};
 use super::ColdStorage;
 use super::erased_series::ArchivedSeries;
 use super::error::ColdStorageError;
-use super::index::{self, Verdict};
-use super::object::name;
+use super::index::Verdict;
 
 /// Number of unreadable objects of one owner after which its others are not tried. The store is probably unreachable.
 const UNREADABLE_MAX: usize = 8;

@@ -6,15 +6,17 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use vigil_backend::{Boxed, ClusterFailure, EncryptArchive, FailureKind, Metrics, ObjectStatus, TierStatus, fail};
+use vigil_cold::object::{ObjectName, name};
 use vigil_crdt::control::ColdObject;
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::units::events_text;
 use vigil_model::{Class, LogId, NodeId};
+use vigil_respond::MemberProblem;
 
 use super::ColdStorage;
 use super::damaged_objects::Broken;
 use super::frozen::Awaited;
-use super::object::{ObjectName, name};
+use crate::base::health::Problem;
 use crate::base::task::{blocking, flat};
 
 /// Maximum number of objects that the status asks to restore.
@@ -43,6 +45,8 @@ pub(super) struct ColdStorageTracker {
     pub(super) failures: AtomicU64,
     /// Why uploads are failing; empty while they work.
     pub(super) problem: Mutex<String>,
+    /// Whether a request is waiting for a store that answers nothing.
+    pub(super) is_silent: AtomicBool,
     /// Objects found damaged or missing.
     pub(super) broken: Mutex<Broken>,
     pub(super) awaited: Mutex<Awaited>,
@@ -54,9 +58,16 @@ pub(super) struct ColdStorageTracker {
 }
 
 impl ColdStorageTracker {
+    /// Says why the store cannot be used; empty if it can.
+    fn failure(&self) -> String {
+        let problem = self.problem.lock().clone();
+        let is_only_silent = problem.is_empty() && self.is_silent.load(Ordering::Relaxed);
+        if is_only_silent { "the store does not answer".to_owned() } else { problem }
+    }
+
     /// Describes the current problem; empty if there is none.
     fn describe(&self) -> String {
-        let problem = self.problem.lock().clone();
+        let problem = self.failure();
         let awaited = self.awaited.lock().describe();
         let broken = self.broken.lock();
         let broken = broken.names();
@@ -72,9 +83,24 @@ impl ColdStorageTracker {
 }
 
 impl ColdStorage {
-    /// Returns the warnings for the operator.
+    pub(super) fn note_silence(&self, is_silent: bool) {
+        if self.tracker.is_silent.swap(is_silent, Ordering::Relaxed) != is_silent {
+            self.report_health();
+        }
+    }
+
+    /// Reports a failure as a problem of the node, which opens an incident if it lasts.
+    pub(super) fn report_health(&self) {
+        let failure = Some(self.tracker.failure()).filter(|failure| !failure.is_empty());
+        let problem =
+            failure.map(|failure| Problem::warning(format!("archive: {failure}"), "see: vigil archive status"));
+        self.shared.health.report(MemberProblem::ColdStorage, problem);
+    }
+
+    /// Returns the warnings for the operator, apart from that of [`ColdStorage::report_health`].
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let problem = Some(self.tracker.describe()).filter(|problem| !problem.is_empty());
+        let is_reported = !self.tracker.failure().is_empty();
+        let problem = Some(self.tracker.describe()).filter(|problem| !problem.is_empty() && !is_reported);
         let versions = self.keeps_erased_events().then(|| KEEPS_VERSIONS.to_owned());
         let warnings = problem.into_iter().chain(versions).chain(self.encryption_warnings());
         warnings.map(|warning| format!("archive: {warning}")).collect()

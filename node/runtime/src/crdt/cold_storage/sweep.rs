@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use vigil_cold::index;
+use vigil_cold::object::{ObjectName, name};
 use vigil_crdt::control::Control;
 
 use super::error::ColdStorageError;
-use super::object::{ObjectName, name};
-use super::{ColdStorage, Condition, index};
+use super::{ColdStorage, Condition};
 
 impl ColdStorage {
     /// Removes obsolete objects. A possible only copy stays: an unlisted object is removed only if a listed one has all

@@ -4,13 +4,15 @@
 use std::cmp::Reverse;
 use std::sync::atomic::Ordering;
 
+use vigil_cold::InvalidObject;
+use vigil_cold::index;
+use vigil_cold::object::{self, ObjectName, name};
 use vigil_crdt::control::{ColdObject, Op};
 use vigil_crdt::limits::{COLD_OBJECT_BYTES_MAX, COLD_OBJECTS_PER_RECORD_MAX};
 use vigil_model::Hash;
 
-use super::error::{ColdStorageError, InvalidObject};
-use super::object::{self, ObjectName, name};
-use super::{ColdStorage, index};
+use super::ColdStorage;
+use super::error::ColdStorageError;
 
 /// Number of objects checked before other writers get the lock.
 const AT_ONCE: usize = 64;

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use vigil_cold::pack::{self, ErasureFilter, Limits};
 use vigil_crdt::LogHead;
 use vigil_crdt::control::{ColdObject, Control, Op};
+use vigil_data_dir::COLD_CLOCK_FILE;
 use vigil_fate::ColdView;
 use vigil_model::{Backoff, Class, LogId, NodeId, Timestamp, ranges};
 use vigil_node::{BodyRanges, RetireWhy};
@@ -16,12 +18,10 @@ use super::encryption::RecoveryKey;
 use super::error::ColdStorageError;
 use super::lost::only_in_cold_storage;
 use super::orphans::Orphans;
-use super::pack::{self, ErasureFilter, Limits};
 use super::removed_members::RemovedMembers;
 use super::voided::VoidedObjects;
 use crate::base::clock;
 use crate::base::clock::Instant;
-use crate::base::data_dir::COLD_CLOCK_FILE;
 use crate::base::headers::sealed;
 use crate::base::worker::{BlockingWorker, Next, Outcome};
 use crate::base::writing::message::CoreMessage;
@@ -167,16 +167,13 @@ impl ColdStorageWorker {
     }
 
     fn report(&self, problem: String) {
-        let tracker = &self.cold_storage.tracker;
-        let mut shown = tracker.problem.lock();
-        if !problem.is_empty() && !self.cold_storage.is_stopping() {
-            tracker.failures.fetch_add(1, Ordering::Relaxed);
-            // The status shows the current problem, whose text may differ at every attempt.
-            if shown.is_empty() {
-                tracing::warn!("archive: {problem}");
-            }
+        if self.cold_storage.is_stopping() {
+            return;
         }
-        *shown = problem;
+        let tracker = &self.cold_storage.tracker;
+        tracker.failures.fetch_add(u64::from(!problem.is_empty()), Ordering::Relaxed);
+        *tracker.problem.lock() = problem;
+        self.cold_storage.report_health();
     }
 
     fn run_pass(&mut self) -> Result<(), ColdStorageError> {

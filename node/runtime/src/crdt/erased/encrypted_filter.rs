@@ -10,12 +10,11 @@
 use data_encoding::BASE64;
 use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_crdt::LogStore;
+use vigil_encryption::{OneKey, random};
 use vigil_model::cipher::{Key, Note};
 use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, Value};
 
 use crate::base::clock;
-use crate::base::cluster::identity::random;
-use crate::base::encryption::OneKey;
 use crate::base::writing::admin::{Admin, not_written};
 
 /// Prefix of a reference. The unmatched bracket makes it invalid VQL.

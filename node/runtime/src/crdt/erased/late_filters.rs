@@ -4,11 +4,11 @@ use std::fs;
 use std::path::Path;
 
 use vigil_crdt::control::Control;
+use vigil_data_dir::LATE_FILTERS_DIR;
+use vigil_encryption::Notes;
 use vigil_model::{NodeId, RequestId, Timestamp};
 
 use crate::base::clock;
-use crate::base::data_dir::LATE_FILTERS_DIR;
-use crate::base::encryption::Notes;
 use crate::base::error::RunError;
 
 /// Deletes all filters of a node that joins another cluster, whose events they were not meant for. Returns their

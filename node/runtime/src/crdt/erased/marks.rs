@@ -8,9 +8,9 @@ use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use vigil_data_dir::STALE_INDEX_DIR;
 use vigil_index_tantivy::PartitionName;
 
-use crate::base::data_dir::STALE_INDEX_DIR;
 use crate::base::error::RunError;
 
 /// The marks of a data directory.

@@ -3,6 +3,5 @@
 pub(crate) mod encrypted_filter;
 pub(crate) mod late_filters;
 pub(crate) mod marks;
-pub(crate) mod mask;
 pub(crate) mod purge_queue;
 pub(crate) mod search_filter;

@@ -6,8 +6,8 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use rustix::process::geteuid;
+use vigil_data_dir::LOG_DIR;
 
-use crate::base::data_dir::LOG_DIR;
 use crate::base::error::RunError;
 
 /// Fails if the store is unreadable because another user has written it. RocksDB would report that as damage, and a

@@ -17,6 +17,7 @@ use vigil_settings::Settings;
 
 use super::{DATA, PlacementService};
 use crate::base::calls::{CallRefusal, Kind};
+use crate::base::clock;
 use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Worker};
 use crate::crdt::retention::FreeSpace;
@@ -78,7 +79,7 @@ impl PlacementService {
     fn measure_disk(&self) -> Option<Report> {
         let Disk { dir, max_disk, min_free, volumes, .. } = &*self.disk;
         let stored = volumes.lock().measure(&*self.store, DATA);
-        let used = self.shared.disk_usage.measure(dir);
+        let used = self.shared.disk_usage.measure(dir, clock::now());
         let FreeSpace { free, required } = FreeSpace::of(dir, self.retention.rules().free_disk)?;
         let on_disk = free.saturating_sub(required.max(*min_free));
         let within_budget = max_disk.map_or(u64::MAX, |max| max.saturating_sub(used));

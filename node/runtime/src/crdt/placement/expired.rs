@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use vigil_fate::Unheld;
 use vigil_model::{Class, LogId, NodeId};
 use vigil_node::BodyRanges;
 
@@ -19,8 +20,8 @@ const READ_AGAIN_AFTER: Duration = Duration::from_secs(5 * 60);
 
 pub(super) struct ExpiredBodies {
     service: PlacementService,
-    /// When the headers from a seq on were read in vain.
-    read_in_vain: BTreeMap<(LogId, Class, u64), Instant>,
+    /// When the headers from a seq on were read in vain, and whether no member had deleted any of those bodies.
+    read_in_vain: BTreeMap<(LogId, Class, u64, bool), Instant>,
 }
 
 impl ExpiredBodies {
@@ -39,19 +40,20 @@ impl Worker for ExpiredBodies {
         }
         for bodies in awaited {
             let unheld = match self.service.unheld(&bodies).await {
-                Ok(unheld) => self.service.ask(|replica| replica.hopeless(bodies.log, bodies.class, &unheld)),
+                Ok(unheld) => unheld,
                 Err(why) => {
                     tracing::debug!(log = %bodies.log, %why, "cannot tell yet whether missing bodies have expired");
                     continue;
                 }
             };
             let Some(first) = unheld.seqs.first() else { continue };
-            let key = (unheld.log, unheld.class, first.start);
+            // Once a member has deleted them by a rule, they are worth another look.
+            let key = (bodies.log, bodies.class, first.start, unheld.seqs == unheld.unexplained);
             if self.read_in_vain.contains_key(&key) {
                 continue;
             }
             let service = self.service.clone();
-            if !blocking(move || service.give_up_expired(&unheld)).await? {
+            if !blocking(move || service.give_up_expired(bodies.log, bodies.class, &unheld)).await? {
                 self.read_in_vain.insert(key, now);
             }
         }
@@ -60,7 +62,7 @@ impl Worker for ExpiredBodies {
 }
 
 impl PlacementService {
-    /// Returns the missing bodies that this node fetches, and that have an age.
+    /// Returns the missing bodies that this node fetches.
     fn awaited_bodies(&self) -> Vec<BodyRanges> {
         let me = self.members.me();
         let placement = self.rows.snapshots.snapshot().placement.clone();
@@ -68,13 +70,12 @@ impl PlacementService {
         self.ask(|replica| replica.awaited(fetched))
     }
 
-    /// Gives up those of the bodies that are past their age, and returns whether there were any. It may block.
-    fn give_up_expired(&self, unheld: &BodyRanges) -> bool {
-        let seqs = self.ask(|replica| replica.past_their_age(unheld));
+    /// Gives up those of the bodies that have expired, and returns whether there were any. It may block.
+    fn give_up_expired(&self, log: LogId, class: Class, unheld: &Unheld) -> bool {
+        let seqs = self.ask(|replica| replica.to_give_up(log, class, unheld));
         if seqs.is_empty() {
             return false;
         }
-        let BodyRanges { log, class, .. } = *unheld;
         tracing::debug!(%log, %class, ranges = seqs.len(), "giving up bodies that have expired everywhere");
         let why = self.ask(|replica| replica.why_given_up(&log));
         self.send(CoreMessage::Retire { why, log, class, seqs, holds: None });

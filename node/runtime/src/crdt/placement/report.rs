@@ -9,6 +9,7 @@ use vigil_backend::{
 };
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Control, PlacementRule, StoragePolicy};
+use vigil_crdt::headers::sealed_before;
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{BlockRef, Class, LogId, NodeId, Timestamp};
 use vigil_node::{HolderState, LAG_MAX_MS, Lack, Node};
@@ -17,7 +18,6 @@ use super::DATA;
 use crate::base::clock;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
-use crate::base::headers::sealed_before;
 
 /// Headers of one log that are read in search of a body that a holder lacks. Beyond this, it is taken to lack one.
 const HEADERS_MAX: usize = 4_096;

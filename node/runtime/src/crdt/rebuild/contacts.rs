@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use vigil_data_dir::{MEMBERS_FILE, write_private};
 use vigil_model::NodeId;
 
 use super::is_recovering;
 use crate::base::cluster::home_cluster::Contact;
 use crate::base::cluster::members::Members;
-use crate::base::data_dir::MEMBERS_FILE;
-use crate::base::os::files::write_private;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 

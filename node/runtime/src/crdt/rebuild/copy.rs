@@ -8,17 +8,17 @@ use vigil_backend::{RebuildStage, RebuildStatus};
 use vigil_crdt::engine::Table;
 use vigil_crdt::salvage::{Remains, Salvaged};
 use vigil_crdt_rocksdb::{Options, RocksEngine, RocksStore, Wreck, ZstdCodec};
+use vigil_data_dir::{
+    DAMAGED_LOG_DIR, INDEX_DIR, LAST_BACKUP_FILE, LOG_DIR, NEW_LOG_DIR, OLD_LOG_DIR, RESCUE_DRAFT_DIR, SCRATCH_LOG_DIR,
+    SCRUB_FILE, SILENCES_FILE, incarnations,
+};
+use vigil_encryption::unlock;
 use vigil_settings::Settings;
 
 use super::error::RebuildError;
 use super::journal::Journal;
-use crate::base::data_dir::{
-    DAMAGED_LOG_DIR, INDEX_DIR, LAST_BACKUP_FILE, LOG_DIR, NEW_LOG_DIR, OLD_LOG_DIR, RESCUE_DRAFT_DIR, SCRATCH_LOG_DIR,
-    SCRUB_FILE, SILENCES_FILE,
-};
-use crate::base::encryption::unlock;
+use crate::base::clock;
 use crate::base::error::RunError;
-use crate::base::incarnations;
 use crate::base::os::files::sync_dir;
 use crate::crdt::open::store_options;
 
@@ -91,7 +91,7 @@ fn swap(dir: &Path, keeps_remains: bool) -> Result<(), RunError> {
         ignore_absent(fs::remove_file(dir.join(name)))
             .map_err(|error| RunError::file("remove", &dir.join(name), error))?;
     }
-    incarnations::renumber(dir)?;
+    incarnations::renumber(dir, clock::now())?;
     rename(&dir.join(LOG_DIR), &dir.join(if keeps_remains { DAMAGED_LOG_DIR } else { OLD_LOG_DIR }))?;
     finish_swap(dir)
 }

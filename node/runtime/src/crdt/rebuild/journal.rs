@@ -10,11 +10,10 @@ use vigil_backend::RebuildStatus;
 use vigil_crdt::salvage::{CutBlock, CutLog, LostBody, Remains, Salvaged};
 use vigil_crdt::{CommitError, LogStore};
 use vigil_crdt_rocksdb::Wreck;
+use vigil_data_dir::{REBUILD_FILE, write_private};
 use vigil_model::{BlockRef, Class, LogId, LogNumber};
 
-use crate::base::data_dir::REBUILD_FILE;
 use crate::base::error::RunError;
-use crate::base::os::files::write_private;
 
 /// Requests and the refill both change the file.
 static CHANGING: Mutex<()> = Mutex::new(());

@@ -21,6 +21,8 @@ use std::sync::atomic::Ordering;
 
 use vigil_backend::{ClusterFailure, FailureKind, RebuildRequest, RebuildStage, RebuildStatus, fail};
 use vigil_crdt_rocksdb::{Options, RocksStore, Wreck};
+use vigil_data_dir::LOG_DIR;
+use vigil_encryption::unlock;
 use vigil_settings::Settings;
 
 pub(crate) use closed::{ClosedDoor, settings_while_recovering};
@@ -32,8 +34,6 @@ use journal::Journal;
 pub(crate) use refill::Refill;
 use rescue::Rescued;
 
-use crate::base::data_dir::LOG_DIR;
-use crate::base::encryption::unlock;
 use crate::base::error::RunError;
 use crate::base::shared::Shared;
 use crate::crdt::open::store_options;

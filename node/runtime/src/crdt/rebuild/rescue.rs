@@ -15,6 +15,7 @@ use vigil_crdt::control::{self, Entry, LoadedBlock, Op};
 use vigil_crdt::salvage::Remains;
 use vigil_crdt::{CommitError, LogStore};
 use vigil_crdt_rocksdb::{Options, Wreck};
+use vigil_data_dir::{RESCUE_DRAFT_DIR, RESCUED_PREFIX};
 use vigil_index::Row;
 use vigil_model::{Class, EventId, LogId};
 use vigil_query::Permission;
@@ -23,7 +24,6 @@ use super::copy::{open_remains, remove_dir, rename};
 use super::journal::WantedEnd;
 use crate::base::clock;
 use crate::base::cluster::identity::Identity;
-use crate::base::data_dir::{RESCUE_DRAFT_DIR, RESCUED_PREFIX};
 use crate::base::error::RunError;
 use crate::crdt::interest::fold;
 

@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, RwLock};
 use vigil_backend::{Missing, MissingKind};
-use vigil_crdt::LogStore;
 use vigil_crdt::control::StoragePolicy;
+use vigil_crdt::{Dropped, LogStore};
 use vigil_fate::{Deleted, Fate, Fates, Memory, Portion, Replica, Unchecked};
 use vigil_model::{Class, LogId, NodeId, ranges};
 use vigil_os::{Durability, ORDINARY, replace};
@@ -43,13 +43,13 @@ impl Gaps {
     pub(crate) fn remember<T>(&self, change: impl FnOnce(&mut Memory) -> T) -> T {
         let mut saved = self.saved.lock();
         let result = change(Arc::make_mut(&mut self.memory.write()));
-        let unchecked = self.memory.read().unchecked().clone();
-        if unchecked != *saved {
-            let bytes = postcard::to_vec(&unchecked).expect("a vector takes everything");
+        let memory = self.memory.read().clone();
+        if *memory.unchecked() != *saved {
+            let bytes = postcard::to_vec(memory.unchecked()).expect("a vector takes everything");
             match replace(&self.file, &bytes, ORDINARY, Durability::Durable) {
-                Ok(()) => *saved = unchecked,
+                Ok(()) => saved.clone_from(memory.unchecked()),
                 // Deleting must go on, since the disk may be full. The next change tries again.
-                Err(error) => tracing::debug!(%error, "cannot record which deletions predate a hold or a keep rule"),
+                Err(error) => tracing::warn!(%error, "cannot record which deletions predate a hold or a keep rule"),
             }
         }
         result
@@ -85,7 +85,7 @@ impl Gaps {
         class: Class,
         time: &TimeRange,
     ) -> Option<Missing> {
-        describe(members, &self.fates(store, members, class, time), |_, _| true)
+        describe(members, &self.deleted_at(store, members, class, time), |_, _| true)
     }
 
     /// Like [`Gaps::missing`], for a query that has asked the members that may hold the events. It names the accepted
@@ -97,7 +97,7 @@ impl Gaps {
         class: Class,
         time: &TimeRange,
     ) -> Option<Missing> {
-        describe(members, &self.fates(store, members, class, time), |portion, _| portion.fate == Fate::Lost)
+        describe(members, &self.deleted_at(store, members, class, time), |portion, _| portion.fate == Fate::Lost)
     }
 
     /// Like [`Gaps::missing`] or, if the members were asked, [`Gaps::lost`], for some blocks of one log.
@@ -110,18 +110,34 @@ impl Gaps {
         seqs: Range<u64>,
         has_asked_members: bool,
     ) -> Option<Missing> {
-        describe(members, &self.fates(store, members, class, &TimeRange::ALL), |portion, deleted| {
-            let is_searched = portion.log == *log && ranges::touches(&portion.seqs, &seqs);
-            is_searched && (!has_asked_members || deleted.holders.is_empty())
+        let of_log = self.ask(store, members, |replica| replica.deleted(|other, of, _| (other, of) == (*log, class)));
+        describe(members, &of_log, |portion, deleted| {
+            ranges::touches(&portion.seqs, &seqs) && (!has_asked_members || deleted.holders.is_empty())
         })
+    }
+
+    /// Returns the fate of the deleted bodies of a class that may have events of these times.
+    fn deleted_at(
+        &self,
+        store: &dyn LogStore,
+        members: &Members,
+        class: Class,
+        time: &TimeRange,
+    ) -> Vec<(Class, Portion)> {
+        let is_of_time = |dropped: &Dropped| dropped.time_spans().any(|(first, last)| time.overlaps(first, last));
+        self.ask(store, members, |replica| replica.deleted(|_, of, dropped| of == class && is_of_time(dropped)))
     }
 }
 
 /// Describes those of the wanted bodies that this node has deleted, and that are neither expired nor in cold storage.
-fn describe(members: &Members, fates: &Fates, is_wanted: impl Fn(&Portion, &Deleted) -> bool) -> Option<Missing> {
+fn describe(
+    members: &Members,
+    portions: &[(Class, Portion)],
+    is_wanted: impl Fn(&Portion, &Deleted) -> bool,
+) -> Option<Missing> {
     let mut holders = Vec::new();
     let mut lacking = BTreeMap::new();
-    for portion in fates.portions.iter().filter(|portion| !matches!(portion.fate, Fate::Expired | Fate::Cold)) {
+    for (_, portion) in portions.iter().filter(|(_, portion)| !matches!(portion.fate, Fate::Expired | Fate::Cold)) {
         if let Some(deleted) = portion.deleted.as_ref().filter(|deleted| is_wanted(portion, deleted)) {
             holders.extend(&deleted.holders);
             lacking.insert(portion.log, &deleted.dropped);

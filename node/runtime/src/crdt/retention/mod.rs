@@ -22,6 +22,7 @@ use std::time::Duration;
 use crossbeam_channel::{RecvTimeoutError, Sender};
 use vigil_crdt::control::{Control, Holds, Op, StoragePolicy};
 use vigil_crdt::{LogHead, LogStore};
+use vigil_data_dir::{RETENTION_CLOCK_FILE, RETENTION_RULES_FILE};
 use vigil_fate::rules::{FreeDisk, Rules};
 use vigil_fate::{ClusterView, Decision, Floors, Guards, RetentionPass, Retirement};
 use vigil_gossip::Event;
@@ -36,7 +37,6 @@ pub(crate) use self::status::RetentionTracker;
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
-use crate::base::data_dir::{RETENTION_CLOCK_FILE, RETENTION_RULES_FILE};
 use crate::base::headers::sealed;
 use crate::base::shared::Shared;
 use crate::base::subsystem::Tasks;
@@ -44,6 +44,9 @@ use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::erased::search_filter;
 use crate::crdt::personal;
+
+/// The field in which an audit event lists the blocks whose events an import has stored again.
+pub(crate) const RECOVERED_SEQS: &str = "archive.seqs";
 
 /// Maximum interval between two passes.
 const INTERVAL_MAX: Duration = Duration::from_secs(15 * 60);
@@ -345,7 +348,7 @@ impl RetentionWorker {
     }
 }
 
-/// Returns the guards of the holds and keep rules, and of the audit events whose encrypted data is still in use.
+/// Returns the guards of the holds and keep rules, and of the audit events that are still in use.
 fn guards(rules: &Rules, control: &Control, store: &dyn LogStore, now: Timestamp) -> Guards {
     let mut guards = Guards::new(rules, &hold_filter::in_force(control.holds(), store), now);
     if personal::is_in_use(control) {
@@ -354,6 +357,8 @@ fn guards(rules: &Rules, control: &Control, store: &dyn LogStore, now: Timestamp
     if search_filter::is_any_open(control) {
         guards.protect_audit_field("unfinished erasures", search_filter::FIELDS.ciphertext);
     }
+    // Without these notes, another import would store the same events again, and those erased since.
+    guards.protect_audit_field("recovered events", RECOVERED_SEQS);
     guards
 }
 

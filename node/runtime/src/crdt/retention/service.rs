@@ -9,6 +9,7 @@ use vigil_backend::{
 };
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Hold, Op, StoragePolicy};
+use vigil_encryption::random;
 use vigil_fate::Survey;
 use vigil_fate::rules::Rules;
 use vigil_model::{HoldId, Timestamp};
@@ -17,7 +18,6 @@ use vigil_respond::MemberProblem;
 use super::hold_filter;
 use super::{RetentionTracker, RetentionWorker, cluster_view};
 use crate::base::clock;
-use crate::base::cluster::identity::random;
 use crate::base::cluster::members::Members;
 use crate::base::error::RunError;
 use crate::base::shared::Shared;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::watch;
 use vigil_backend::Metrics;
+use vigil_data_dir::UNCHECKED_DELETIONS_FILE;
 use vigil_fate::rules::Rules;
 use vigil_fate::{Lifetimes, Survey};
 use vigil_model::{ClassSet, Timestamp};
@@ -14,7 +15,6 @@ use vigil_settings::Settings;
 
 use super::downsampling::DownsamplingState;
 use super::gaps::Gaps;
-use crate::base::data_dir::UNCHECKED_DELETIONS_FILE;
 use crate::base::worker::Signal;
 
 /// Shared between the retention worker, settings and status.

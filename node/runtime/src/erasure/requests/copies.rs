@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use vigil_backend::{ClusterFailure, FailureKind, fail, run_blocking};
 use vigil_crdt::control::Control;
 use vigil_crdt::{LogStore, StoreError};
+use vigil_encryption::random;
 use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
 use vigil_model::{BlockRef, Class, EventId, RequestId, Timestamp};
 use vigil_respond::Entry;
@@ -17,7 +18,6 @@ use super::Privacy;
 use super::error::SearchError;
 use crate::base::class_reader::{ClassReader, sealed};
 use crate::base::clock;
-use crate::base::cluster::identity::random;
 
 impl Privacy {
     /// Adds the labels of incidents, and the content of runs, that were copied from these events.

@@ -1,9 +1,9 @@
 //! The reasons why a search for the events of an erasure fails.
 
 use vigil_backend::ClusterFailure;
+use vigil_encryption::EncryptionError;
 use vigil_query::Denied;
 
-use crate::base::error::RunError;
 use crate::base::task::TaskError;
 
 /// A failed search. Its message goes to the log and into permanent records, so it never quotes the filter.
@@ -21,7 +21,7 @@ pub(super) enum SearchError {
     Interrupted(TaskError),
     /// No id could be drawn for a new request.
     #[error(transparent)]
-    NoRequestId(#[from] RunError),
+    NoRequestId(#[from] EncryptionError),
     /// A control record was not written.
     #[error("{}", .0.message)]
     NotRecorded(ClusterFailure),

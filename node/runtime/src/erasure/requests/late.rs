@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use vigil_backend::LateOrder;
+use vigil_encryption::{Notes, random};
 use vigil_model::{Class, ClassSet, NodeId, RequestId, Timestamp};
 use vigil_query::{Query, TimeRange};
 
@@ -23,8 +24,6 @@ use super::missed_filters::{Answered, SharedFilter};
 use super::schedule::{Schedule, Search, event_times};
 use crate::base::clock;
 use crate::base::clock::Instant;
-use crate::base::cluster::identity::random;
-use crate::base::encryption::Notes;
 use crate::base::error::RunError;
 use crate::base::subsystem::Tasks;
 use crate::base::task::blocking;
@@ -92,7 +91,7 @@ impl LateFilter {
     /// Writes the filter; durable on return.
     pub(super) fn keep(&self, notes: &Notes, request: &RequestId) -> Result<(), RunError> {
         let text = serde_json::to_string(self).expect("texts and numbers have a JSON form");
-        notes.write(&path(notes, request), &text)
+        Ok(notes.write(&path(notes, request), &text)?)
     }
 
     /// Keeps a filter that came with a search. The requester only adds the encrypted form, to pass it on later.

@@ -17,7 +17,6 @@ mod search;
 mod series;
 mod site_finds;
 mod tables;
-mod verdict;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,6 +27,9 @@ use vigil_backend::{
     Absence, ClusterFailure, ErasureOrder, ErasureStarted, ErasureStatus, FailureKind, Obstacle, QueryFailure, fail,
 };
 use vigil_crdt::control::{Control, Op, RemainsReport};
+use vigil_data_dir::LATE_FILTERS_DIR;
+use vigil_encryption::{Notes, random};
+use vigil_fate::mask::ErasureMask;
 use vigil_index::Requester;
 use vigil_model::cipher::Cipher;
 use vigil_model::limits::BLOCK_RECORDS_MAX;
@@ -37,14 +39,10 @@ use vigil_settings::PrivacySettings;
 use super::worker::ErasureContext;
 use crate::base::calls::Calls;
 use crate::base::clock;
-use crate::base::cluster::identity::random;
 use crate::base::cluster::members::Members;
-use crate::base::data_dir::LATE_FILTERS_DIR;
-use crate::base::encryption::Notes;
 use crate::base::subsystem::Foundation;
 use crate::base::wait::Attempts;
 use crate::base::writing::admin::Admin;
-use crate::crdt::erased::mask::ErasureMask;
 use crate::crdt::erased::search_filter::{self, SearchFilter};
 use crate::crdt::retention::hold_filter;
 use crate::crdt::signed_bodies::ColdReads;
@@ -105,7 +103,7 @@ impl Privacy {
     }
 
     /// Returns how many of these events are under a legal hold. Events that are neither here, nor on a member that can
-    /// be reached, nor in readable cold storage do not count.
+    /// be reached, nor in this node's cold storage do not count.
     pub(crate) fn held(&self, ids: &[EventId]) -> Result<u64, QueryFailure> {
         let legal_holds = hold_filter::legal_holds(self.members.snapshot().holds(), &*self.queries.store);
         if legal_holds.is_empty() {
@@ -128,7 +126,16 @@ impl Privacy {
             }
         }
         let bodies = archived.iter().map(|(&(log, seq, class), offsets)| (log, seq, class, offsets.as_slice()));
-        Ok(held + self.queries.cold_storage.held(bodies).unwrap_or(0))
+        for of_log in Vec::from_iter(bodies).chunk_by(|(one, ..), (other, ..)| one == other) {
+            held += match self.queries.cold_storage.held(of_log.iter().copied()) {
+                Ok(held) => held,
+                Err(error) if error.is_of_other_store() => 0,
+                Err(error) => {
+                    return Err(QueryFailure::Failed(format!("cannot count the events under a hold: {error}")));
+                }
+            };
+        }
+        Ok(held)
     }
 
     /// Writes the request in chunks. Resolves once it is durable and its events are hidden locally.

@@ -5,12 +5,12 @@ use std::path::Path;
 use vigil_backend::ClusterFailure;
 use vigil_crdt::control::{Control, RemainsReport};
 use vigil_crdt::limits::ERASURE_PLACES_MAX;
+use vigil_data_dir::RESCUED_PREFIX;
 use vigil_model::{NodeId, RequestId};
 
 use super::Privacy;
 use super::late::LateFilter;
 use crate::base::clock;
-use crate::base::data_dir::RESCUED_PREFIX;
 use crate::crdt::erased::late_filters;
 
 impl Privacy {

@@ -10,13 +10,13 @@ use std::time::Duration;
 use tracing::Instrument;
 use vigil_backend::{ClusterFailure, Coverage, FailureKind, LateOrder, fail};
 use vigil_crdt::control::{Control, CoverageStep, Extent, Op, Search};
+use vigil_fate::vouching::{FinishedSearch, Verdict};
 use vigil_fate::{NUMBERING_TIME_MAX, has_deleted};
 use vigil_model::{Backoff, BlockRef, Class, ClassSet, EventId, NodeId, RequestId, Timestamp};
 use vigil_query::{Permission, Query, TimeRange};
 
 use super::error::SearchError;
 use super::late::LateFilter;
-use super::verdict::{FinishedSearch, Verdict};
 use super::{Privacy, orphans, tables};
 use crate::base::clock;
 use crate::base::clock::Instant;

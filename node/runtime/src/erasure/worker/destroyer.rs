@@ -8,6 +8,7 @@ use crossbeam_channel::{Receiver, Sender};
 use vigil_crdt::StoreError;
 use vigil_crdt::control::{Holds, Target};
 use vigil_fate::LegalHolds;
+use vigil_fate::mask::BodyEvents;
 use vigil_index_tantivy::PartitionName;
 use vigil_model::{BlockRef, Class, LogId, RequestId, Timestamp};
 use vigil_node::{Destroyed, Node, WriteFailure};
@@ -16,7 +17,6 @@ use super::{EraserMessage, ErasureContext, Known};
 use crate::base::cluster::members::Members;
 use crate::base::error::write_failure;
 use crate::base::writing::message::CoreMessage;
-use crate::crdt::erased::mask::BodyEvents;
 use crate::crdt::retention::hold_filter;
 
 /// See [`vigil_node::Effect::Erase`].

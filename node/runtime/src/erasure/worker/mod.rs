@@ -7,17 +7,16 @@ mod recheck;
 use std::path::Path;
 use std::sync::Arc;
 
-use vigil_crdt::LogStore;
-use vigil_crdt::control::{Erasures, Holds};
-use vigil_model::RequestId;
-
 pub(crate) use destroyer::{Destroyer, EraseJob};
 pub(crate) use purger::{PurgeJob, Purger};
 pub(crate) use recheck::Recheck;
+use vigil_crdt::LogStore;
+use vigil_crdt::control::{Erasures, Holds};
+use vigil_fate::mask::ErasureMask;
+use vigil_model::RequestId;
 
 use crate::base::writing::memory_buffer::MemoryBuffer;
 use crate::crdt::erased::marks::Marks;
-use crate::crdt::erased::mask::ErasureMask;
 use crate::crdt::erased::purge_queue::PurgeQueue;
 
 /// A message to the eraser thread.

@@ -11,11 +11,11 @@ use std::sync::Arc;
 use crossbeam_channel::Sender;
 use vigil_crdt::StoreError;
 use vigil_crdt::control::{Erasures, Holds, Receipt, Request};
+use vigil_data_dir::CHECKED_RECEIPTS_FILE;
 use vigil_model::{NodeId, Timestamp};
 use vigil_node::Node;
 
 use super::ErasureContext;
-use crate::base::data_dir::CHECKED_RECEIPTS_FILE;
 use crate::base::shared::Shared;
 use crate::base::worker::{BlockingWorker, Next, Outcome};
 use crate::base::writing::message::CoreMessage;

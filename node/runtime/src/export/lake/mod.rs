@@ -21,6 +21,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use parking_lot::Mutex;
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{self, Control, Op, TableStep};
+use vigil_fate::mask::ErasureMask;
 use vigil_lake_parquet::{Sweep, Table};
 use vigil_model::ranges::Ranges;
 use vigil_model::{Class, ClassSet, LogId, Timestamp};
@@ -36,7 +37,6 @@ use crate::base::cluster::peer_status::PeerRows;
 use crate::base::subsystem::Foundation;
 use crate::base::worker::Signal;
 use crate::base::writing::admin::Admin;
-use crate::crdt::erased::mask::ErasureMask;
 use crate::crdt::retention::RetentionTracker;
 
 /// This node's access to the lake.

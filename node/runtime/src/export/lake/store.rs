@@ -6,6 +6,7 @@ use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use vigil_client::{ColdStorageTransport, Outbound};
 use vigil_crdt_object_store::{Objects, ObjectsError, StoreLocation};
+use vigil_encryption::random;
 use vigil_lake::STAGING_DIRECTORY;
 use vigil_lake::limits::{COMMIT_BYTES_MAX, FILE_BYTES_MAX};
 use vigil_lake_parquet::{Store, StoreError};
@@ -14,7 +15,6 @@ use vigil_settings::Settings;
 
 use super::error::LakeError;
 use crate::base::clock;
-use crate::base::cluster::identity::random;
 use crate::base::shared::Shared;
 
 /// Lets a thread wait for a future without delaying the shutdown.

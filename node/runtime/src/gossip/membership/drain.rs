@@ -1,7 +1,5 @@
 //! Waits until the cluster no longer depends on a member that is about to go, or says what is lost with it.
 
-mod judge;
-
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::{Duration, Instant};
@@ -10,12 +8,12 @@ use vigil_backend::{ClusterFailure, Departure, FailureKind, Handover, fail};
 use vigil_crdt::Dropped;
 use vigil_crdt::control::{Control, Op};
 use vigil_fate::Ageing;
+use vigil_fate::drain::{Judge, Progress, Step};
 use vigil_gossip::{Event, Lag};
 use vigil_model::units::events_text;
 use vigil_model::{BlockRef, Class, LogId, NodeId, Timestamp, ranges};
 use vigil_node::{Node, Undrained};
 
-use self::judge::{Judge, Progress, Step};
 use super::service::Membership;
 use crate::base::writing::message::{CoreMessage, send_to_core};
 use crate::base::{clock, wait};

@@ -20,6 +20,7 @@ use vigil_index_tantivy::{
 };
 use vigil_model::cipher::Cipher;
 
+use super::pace::Pace;
 use super::progress::IndexProgress;
 use super::replay::catch_up;
 use crate::base::clock::Instant;
@@ -246,8 +247,10 @@ impl Follower {
                 return Ok(false);
             }
         }
+        let mut pace = Pace::default();
         while self.added < self.buffer.begins_after() {
-            if !self.catch_up()? {
+            pace.begin_pass(self.buffer.begins_after() - self.added);
+            if !self.catch_up(&pace)? {
                 return Ok(false);
             }
         }
@@ -296,7 +299,7 @@ impl Follower {
         })
     }
 
-    fn catch_up(&mut self) -> Result<bool, RunError> {
+    fn catch_up(&mut self, pace: &Pace) -> Result<bool, RunError> {
         let to = self.buffer.begins_after();
         // Not put back after an error, because the state of its writers is then unknown.
         let mut partitions = self.partitions.take().expect("a step begins by opening the index");
@@ -319,7 +322,7 @@ impl Follower {
                 is_slow = true;
                 tracing::warn!("index: rebuilding, {percent} %");
             }
-            self.shorten_buffer();
+            self.shorten_buffer_until(to.saturating_add(pace.may_put_off(done)));
             !self.shared.is_stopping()
         })?;
         self.is_rebuilding |= is_slow;
@@ -332,7 +335,11 @@ impl Follower {
 
     /// While the index is far behind, evicts durable blocks from memory so that they do not block ingest.
     fn shorten_buffer(&self) {
-        let lag_bytes = self.buffer.shorten(REBUILD_BUFFER_BYTES);
+        self.shorten_buffer_until(u64::MAX);
+    }
+
+    fn shorten_buffer_until(&self, last_evicted: u64) {
+        let lag_bytes = self.buffer.shorten(REBUILD_BUFFER_BYTES, last_evicted);
         let local_seq = self.progress.indexed.load(Ordering::Relaxed);
         // As in `note_indexed`.
         let _ = self.core.send(CoreMessage::Indexed { local_seq, lag_bytes });
@@ -410,7 +417,9 @@ impl Follower {
     fn commit(&mut self) -> Result<(), IndexError> {
         let indexed = self.partitions().commit()?;
         assert_eq!(indexed, self.added, "a commit covers what was added");
-        self.dirty = None;
+        if self.dirty.take().is_some() && self.purges.is_empty() {
+            self.recovered();
+        }
         let count = self.partitions().len();
         self.note_indexed(indexed, count);
         Ok(())
@@ -433,17 +442,22 @@ impl Follower {
     /// Drops the index after a failure, because the state of its writers is unknown.
     fn fail(&mut self, why: &str) {
         let mut problem = self.progress.problem.lock();
-        if *problem != why {
+        // The status shows the current reason, which may name another file at every attempt.
+        if problem.is_empty() {
             tracing::error!(why, "the index does not follow the log; reopening it until it does");
-            *problem = why.to_owned();
         }
+        *problem = why.to_owned();
         drop(problem);
         self.dirty = None;
         self.has_retired = false;
         drop(self.partitions.take());
     }
 
+    /// A round that has only added blocks proves nothing, since a full disk fails the next commit.
     fn recovered(&mut self) {
+        if self.dirty.is_some() {
+            return;
+        }
         let problem = std::mem::take(&mut *self.progress.problem.lock());
         if !problem.is_empty() {
             tracing::warn!(local_seq = self.added, "the index follows the log again");

@@ -16,6 +16,7 @@ use std::sync::Arc;
 
 use vigil_backend::{Absence, Obstacle, TailBatch, requester};
 use vigil_crdt::{EncodedBody, Layout, LogStore};
+use vigil_fate::mask::ErasureMask;
 use vigil_index::{QueryError, QueryMemory, Requester, SourceError, Supervisor};
 use vigil_model::{BlockRef, Class, EventId};
 
@@ -29,7 +30,6 @@ use crate::base::limits::BODIES_AT_ONCE;
 use crate::base::subsystem::Foundation;
 use crate::base::writing::memory_buffer::MemoryBuffer;
 use crate::crdt::cold_storage::ColdStorage;
-use crate::crdt::erased::mask::ErasureMask;
 use crate::crdt::retention::RetentionTracker;
 use crate::crdt::signed_bodies::{BlockId, ColdReads, SignedBodies};
 

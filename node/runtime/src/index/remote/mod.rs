@@ -26,6 +26,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::runtime::Handle;
 use vigil_backend::{FairShare, Metrics};
 use vigil_crdt::LogStore;
+use vigil_fate::mask::ErasureMask;
 use vigil_index::QueryMemory;
 use vigil_model::{Class, ClassSet};
 use vigil_settings::QuerySettings;
@@ -44,7 +45,6 @@ use crate::base::limits::CLIENT_CALLS_MAX;
 use crate::base::shared::Shared;
 use crate::base::subsystem::Foundation;
 use crate::base::writing::memory_buffer::MemoryBuffer;
-use crate::crdt::erased::mask::ErasureMask;
 use crate::crdt::retention::RetentionTracker;
 
 /// What both sides of a remote query need.

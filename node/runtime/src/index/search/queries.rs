@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use vigil_backend::{Coverage, Missing, QueryAnswer, QueryFailure, QueryRequest, Sensitivity, requester};
 use vigil_crdt::LogStore;
+use vigil_fate::mask::{ErasureMask, read_whole};
 use vigil_index::{Options, Postings, QueryError, QueryMemory, Requester, Sources, Supervisor};
 use vigil_model::{Class, NodeId};
 use vigil_settings::QuerySettings;
@@ -26,7 +27,6 @@ use crate::base::shared::Shared;
 use crate::base::task::blocking;
 use crate::base::writing::memory_buffer::MemoryBuffer;
 use crate::crdt::cold_storage::{ColdStorage, FetchedData};
-use crate::crdt::erased::mask::{ErasureMask, read_whole};
 use crate::crdt::former_cluster::FormerCluster;
 use crate::crdt::retention::RetentionTracker;
 use crate::index::indexing::follower::Published;

@@ -7,6 +7,7 @@ use vigil_backend::TailBatch;
 use vigil_columns::{BodyColumns, BodyData};
 use vigil_crdt::{BlockEntry, LogStore};
 use vigil_fate::DroppedBodies;
+use vigil_fate::mask::masked;
 use vigil_index::{BodySource, SourceError};
 use vigil_model::{BlockRef, BodyRef, EventId, LogId, LogNumber, Record, Records};
 use vigil_node::HiddenEvents;
@@ -15,7 +16,6 @@ use crate::base::error::source_error;
 use crate::base::follower::LogFollower;
 use crate::base::writing::memory_buffer::{BufferSnapshot, BufferedBlock, BufferedBody};
 use crate::crdt::cold_storage::FetchedData;
-use crate::crdt::erased::mask::masked;
 
 /// Number of local sequence entries read per batch. It is small, because the caller may have enough after one block.
 const READ_BLOCKS: u64 = 16;

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use vigil_backend::{PendingMark, TailEntry, TailMark, TailOrder};
+use vigil_crdt::headers::sealed_before;
 use vigil_crdt::{LogHead, StoreError};
 use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
 use vigil_model::{BlockRef, Class, Hlc, LogId, NodeId, ranges};
 
 use super::queries::Queries;
 use crate::base::clock;
-use crate::base::headers::sealed_before;
 use crate::index::remote::Inventory;
 
 /// Which authors a mark lists first if not all fit.

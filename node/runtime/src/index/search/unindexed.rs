@@ -8,6 +8,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use vigil_crdt::{LogStore, StoreError};
 use vigil_fate::DroppedBodies;
+use vigil_fate::mask::read_whole;
 use vigil_index::{Posting, Postings, Prune, SourceError, Supervisor};
 use vigil_index_tantivy::{BodySpan, PartitionSnapshot, Reach};
 use vigil_model::Class;
@@ -19,7 +20,6 @@ use crate::base::error::source_error;
 use crate::base::follower::LogFollower;
 use crate::base::headers::spans;
 use crate::crdt::cold_storage::FetchedData;
-use crate::crdt::erased::mask::read_whole;
 
 /// Header data read for queries, cached until the blocks are indexed: 72 bytes per body.
 #[derive(Default)]

@@ -13,11 +13,11 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use quick_cache::sync::{Cache, DefaultLifecycle};
 use quick_cache::{DefaultHashBuilder, OptionsBuilder, Weighter};
+use vigil_data_dir::{INDEX_DIR, SERIES_DIR};
 use vigil_metrics::index::{Extent, PageError, PageSink, PageSource};
 use vigil_model::cipher::{self, Cipher, EncryptionDomain, Key, Note};
 use vigil_os::Durability;
 
-use crate::base::data_dir::{INDEX_DIR, SERIES_DIR};
 use crate::base::error::RunError;
 use crate::base::limits::SERIES_PAGES_BYTES;
 use crate::base::os::files::sync_dir;

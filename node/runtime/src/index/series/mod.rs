@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use vigil_backend::{Boxed, Metrics, SeriesBackend, Status};
+use vigil_fate::mask::ErasureMask;
 use vigil_index::Supervisor;
 use vigil_metrics::index::IndexReader;
 use vigil_metrics::{Samples, WriteReport};
@@ -33,7 +34,6 @@ use crate::base::error::RunError;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::task::{blocking, spawned};
 use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
-use crate::crdt::erased::mask::ErasureMask;
 use crate::crdt::retention::RetentionTracker;
 
 /// How long new blocks gather before the index adds them. A query does not wait for this.

@@ -28,6 +28,7 @@ use std::time::Duration;
 use tokio::signal::unix::Signal;
 use vigil_api::{Server, Tls};
 use vigil_backend::Backend;
+use vigil_data_dir::POSITIONS_DIR;
 use vigil_ingest::{Resolver, Sources};
 use vigil_ingest_tokio::Running;
 use vigil_settings::fleet::OwnFile;
@@ -47,7 +48,6 @@ pub(crate) use self::stored_lines::StoredLines;
 use self::switch::Selection;
 use crate::alerts::state::AlertState;
 use crate::base::clock;
-use crate::base::data_dir::POSITIONS_DIR;
 use crate::base::defaults;
 use crate::base::endpoint::Surroundings;
 use crate::base::os::files::FileVersion;
@@ -191,6 +191,9 @@ impl Inputs {
         sockets.serve_status_pages(status_pages).await?;
         let shared = Arc::clone(shared);
         let backend = Arc::clone(backend);
+        let skipped_lines = stored_lines.skipped_lines(&read.sources);
+        skipped_lines.iter().for_each(|warning| tracing::warn!("{warning}"));
+        *state.skipped_lines.lock() = skipped_lines;
         let node_intake = Arc::new(NodeIntake { backend: Arc::clone(&backend), stored_lines });
         let positions = settings.data_dir.join(POSITIONS_DIR);
         let listeners = vigil_ingest_tokio::start(&Sources::usual(), node_intake, &positions)

@@ -25,6 +25,8 @@ pub(crate) struct InputState {
     pub(super) needs_restart: AtomicBool,
     /// The node was restored, and has resumed its files before any member returned its later events.
     pub(super) may_repeat_lines: AtomicBool,
+    /// Warnings about the sources that could not resume after a restore.
+    pub(super) skipped_lines: Mutex<Vec<String>>,
     /// Those that the node started with. Retention reports its own.
     pub(super) ambiguous_ages: Mutex<BTreeSet<AmbiguousAge>>,
     /// The certificates that listeners present.
@@ -61,6 +63,7 @@ impl Subsystem for Arc<InputState> {
                            after the backup may be stored twice";
             status.warnings.push(warning.to_owned());
         }
+        status.warnings.extend(self.skipped_lines.lock().iter().cloned());
         status.warnings.extend(self.ambiguous_ages.lock().iter().map(AmbiguousAge::warning));
         status.warnings.extend(self.stage_warnings.lock().iter().cloned());
         status.warnings.extend(self.threat_feeds.warnings());

@@ -15,17 +15,16 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::sync::watch;
+use vigil_crdt::headers::sealed_before;
 use vigil_crdt::{LogStore, StoreError};
+use vigil_data_dir::{POSITION_TIMES_FILE, PositionTimes, write_private};
+use vigil_ingest::Sources;
 use vigil_model::{BlockRef, Class, Record, Records, Timestamp};
 
 use super::InputState;
 use crate::base::clock::{self, Instant};
 use crate::base::cluster::peer_status::PeerRows;
-use crate::base::data_dir::POSITION_TIMES_FILE;
 use crate::base::error::RunError;
-use crate::base::headers::sealed_before;
-use crate::base::os::files::write_private;
-use crate::base::position_times::PositionTimes;
 use crate::base::subsystem::{Foundation, Tasks};
 use crate::base::task::blocking;
 use crate::base::wait::Attempts;
@@ -50,6 +49,8 @@ pub(crate) struct StoredLines {
     /// False while the events are not known yet.
     is_known: watch::Receiver<bool>,
     expected: Arc<Mutex<Option<Expected>>>,
+    /// The times of the backup, at the first start after a restore of this node.
+    restored: Option<Arc<PositionTimes>>,
 }
 
 struct Expected {
@@ -78,7 +79,9 @@ impl StoredLines {
             None
         });
         let (known, is_known) = watch::channel(times.is_none());
-        let lines = StoredLines { is_known, expected: Arc::default() };
+        let is_first_start = |times: &PositionTimes| times.resumed.is_none() && times.is_of(&foundation.members.me());
+        let restored = times.clone().filter(is_first_start).map(Arc::new);
+        let lines = StoredLines { is_known, expected: Arc::default(), restored };
         let Some(mut times) = times else { return lines };
         let (rows, store, expected) = (foundation.rows.clone(), foundation.store.clone(), lines.expected.clone());
         tasks.task(async move {
@@ -101,6 +104,20 @@ impl StoredLines {
             known.send_replace(true);
         });
         lines
+    }
+
+    /// Returns a warning for each source that starts at the ends of its files, because the backup has no positions for it.
+    pub(super) fn skipped_lines(&self, sources: &Sources) -> Vec<String> {
+        let Some(times) = &self.restored else { return Vec::new() };
+        let specs = sources.all().map(|source| &source.spec);
+        let skipping = specs.filter(|spec| spec.from_end && !spec.paths.is_empty() && !times.has_source(&spec.name));
+        let warning = |name: &str| {
+            format!(
+                "source `{name}` is newer than the backup that this node was restored from, and has `from_end`: the lines \
+                 that its files got while the node was down were not read"
+            )
+        };
+        skipping.map(|spec| warning(&spec.name)).collect()
     }
 
     /// Returns the records without those that are stored already.

@@ -8,6 +8,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use url::form_urlencoded::byte_serialize;
 use vigil_client::Outbound;
+use vigil_data_dir::THREAT_LISTS_DIR;
 use vigil_ingest::limits::{TABLE_BYTES_MAX, TAXII_PAGES_MAX};
 use vigil_ingest::{ListError, NextPage, Sources, ThreatList};
 use vigil_model::{Hash, Timestamp};
@@ -15,7 +16,6 @@ use vigil_os::Durability;
 use vigil_settings::Settings;
 
 use crate::base::clock;
-use crate::base::data_dir::THREAT_LISTS_DIR;
 use crate::base::task::spawn;
 
 const TIME_LIMIT: Duration = Duration::from_secs(120);

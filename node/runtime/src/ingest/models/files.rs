@@ -11,9 +11,9 @@ use std::sync::Arc;
 use aws_lc_rs::digest;
 use data_encoding::{BASE64, HEXLOWER};
 use parking_lot::Mutex;
+use vigil_encryption::Notes;
 use vigil_model::cipher::Cipher;
 
-use crate::base::encryption::Notes;
 use crate::base::error::RunError;
 use crate::base::os::files::{FileVersion, sync_dir};
 
@@ -86,7 +86,7 @@ impl Files {
     /// Durable on return.
     pub(super) fn write(&self, file: &ModelFile) -> Result<(), RunError> {
         let _writing = self.writing.lock();
-        self.notes.write(&self.path(&file.sha256), &file.base64())
+        Ok(self.notes.write(&self.path(&file.sha256), &file.base64())?)
     }
 
     /// Deletes a file if `is_unwanted` still says so while none is being written.

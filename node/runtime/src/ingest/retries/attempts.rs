@@ -1,7 +1,7 @@
 //! Works out how much of a request the earlier attempts have stored. In doubt, events are stored again.
 
 use std::cmp::Reverse;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use vigil_backend::{Absence, Obstacle};
 use vigil_crdt::{IdempotencyRow, PlacedBlock};
@@ -11,6 +11,7 @@ use vigil_node::Refusal;
 
 use super::Retries;
 use crate::base::task::blocking;
+use crate::base::wait::Attempts;
 use crate::crdt::signed_bodies::ColdReads;
 use crate::index::reader::Lookup;
 
@@ -18,6 +19,9 @@ use crate::index::reader::Lookup;
 const UNDER_WAY_FOR: Duration = Duration::from_secs(10);
 /// The state machine relies on a lookup being recent.
 const CHECK_TIME_LIMIT: Duration = Duration::from_millis(vigil_node::limits::IDEMPOTENCY_LOOKUP_MS / 2);
+/// How long a request waits after a freeze before it is refused. Together with a check, it leaves the lookup recent.
+const THAW_WAIT_MAX: Duration = Duration::from_millis(vigil_node::limits::IDEMPOTENCY_LOOKUP_MS * 2 / 5);
+const THAW_POLL: Duration = Duration::from_millis(100);
 
 const UNDER_WAY: Refusal = Refusal::Busy {
     reason: "a request with this idempotency key is under way at another member",
@@ -37,6 +41,12 @@ impl Retries {
         own: Option<IdempotencyRow>,
     ) -> Result<Vec<IdempotencyRow>, Refusal> {
         let is_all_here = own.as_ref().is_some_and(|own| own.complete && first_listed(own) == 0);
+        if !is_all_here && self.thaw.awaits_receipts(Instant::now()) {
+            let has_receipts = || !self.thaw.awaits_receipts(Instant::now());
+            if !Attempts::every(THAW_POLL).within(THAW_WAIT_MAX).until(has_receipts).await {
+                return Err(UNCHECKED);
+            }
+        }
         let others = if is_all_here { Vec::new() } else { self.receipts_of_others(key, request).await? };
         if others.is_empty() {
             return Ok(own.into_iter().collect());

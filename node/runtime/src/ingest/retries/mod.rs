@@ -7,6 +7,7 @@ mod attempts;
 mod holders;
 mod sharing;
 mod stored;
+mod thaw;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,6 +18,7 @@ use vigil_model::{Hash, LogId};
 use vigil_node::Refusal;
 
 use self::stored::StoredReceipts;
+use self::thaw::Thaw;
 use crate::base::calls::Calls;
 use crate::base::cluster::members::Members;
 use crate::base::error::RunError;
@@ -34,6 +36,7 @@ pub(crate) struct Retries {
     members: Arc<Members>,
     calls: Calls,
     shared: Arc<Shared>,
+    thaw: Arc<Thaw>,
 }
 
 impl Retries {
@@ -46,6 +49,7 @@ impl Retries {
             members: foundation.members.clone(),
             calls: foundation.calls.clone(),
             shared: foundation.shared.clone(),
+            thaw: Arc::default(),
         };
         sharing::serve(foundation);
         holders::serve(&retries);

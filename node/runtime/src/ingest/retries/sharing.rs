@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
@@ -14,6 +14,7 @@ use vigil_model::{Backoff, Class, Hash, LogId, NodeId, Timestamp};
 
 use super::Retries;
 use super::stored::KEY_LIFETIME;
+use super::thaw::Links;
 use crate::base::calls::{Call, CallError, CallRefusal, Kind};
 use crate::base::cluster::members::Members;
 use crate::base::limits::RECEIPT_FOLLOWERS_MAX;
@@ -128,6 +129,13 @@ impl Worker for Following {
         self.retries.shared.receipts.expire(clock::now().minus(KEY_LIFETIME));
         let follows = self.retries.follows_others();
         let linked = if follows { self.retries.calls.connected_full_members() } else { Vec::new() };
+        let links = match linked.is_empty() {
+            true if follows => Links::None,
+            true => Links::NotNeeded,
+            false if linked == self.followed => Links::Unchanged,
+            false => Links::Changed,
+        };
+        self.retries.thaw.beat(Instant::now(), links);
         if linked != self.followed {
             self.calls = JoinSet::new();
             for member in &linked {

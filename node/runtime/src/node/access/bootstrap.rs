@@ -11,6 +11,7 @@ use std::time::Duration;
 use vigil_api::FirstAdminError;
 use vigil_backend::{Backend, ClusterFailure, TOKEN_PREFIX, TokenOrder, TokenRequest, token_hash};
 use vigil_crdt::control::Role;
+use vigil_data_dir::{CLOSED_FILE, write_private};
 use vigil_settings::{BootstrapSettings, Settings};
 
 use super::accounts;
@@ -18,9 +19,8 @@ use super::service::AccessService;
 use super::tokens::Tokens;
 use crate::base::clock;
 use crate::base::cluster::identity;
-use crate::base::data_dir::CLOSED_FILE;
 use crate::base::error::RunError;
-use crate::base::os::files::{read_secrets, write_private};
+use crate::base::os::files::read_secrets;
 use crate::base::subsystem::Foundation;
 use crate::gossip::membership::join::supervision::await_admission;
 use crate::gossip::membership::service::Membership;

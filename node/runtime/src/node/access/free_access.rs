@@ -9,10 +9,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use vigil_crdt::control::Control;
+use vigil_data_dir::{CREDENTIALS_REQUIRED_FILE, write_private};
 
 use crate::base::cluster::peer_status::PeerRows;
-use crate::base::data_dir::CREDENTIALS_REQUIRED_FILE;
-use crate::base::os::files::write_private;
 use crate::base::subsystem::Foundation;
 use crate::base::worker::{Next, Outcome, Worker};
 

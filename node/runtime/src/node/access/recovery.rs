@@ -13,12 +13,12 @@ use std::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 pub use vigil_api::RecoveryOrder;
 use vigil_api::{Recovered, RecoveryRefused, Server};
+use vigil_data_dir::{RECOVERY_ANSWER_FILE, RECOVERY_REQUEST_FILE, write_private};
+use vigil_encryption::random;
 use vigil_model::Backoff;
 use vigil_os::Durability;
 
-use crate::base::cluster::identity::random;
-use crate::base::data_dir::{RECOVERY_ANSWER_FILE, RECOVERY_REQUEST_FILE};
-use crate::base::os::files::{read_secrets, write_private};
+use crate::base::os::files::read_secrets;
 use crate::base::subsystem::Tasks;
 use crate::base::wait;
 use crate::base::worker::{Next, Outcome, Plan, Worker};

@@ -9,12 +9,12 @@ use vigil_backend::{
     scope_warning, token_hash,
 };
 use vigil_crdt::control::{Op, Scope, Token, TokenId};
+use vigil_encryption::random;
 use vigil_model::Timestamp;
 use vigil_query::common::{as_search, as_written, difference_from_search};
 
 use super::free_access::FreeAccess;
 use crate::base::clock;
-use crate::base::cluster::identity::random;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::task::blocking;

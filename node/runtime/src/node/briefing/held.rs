@@ -9,6 +9,8 @@ use data_encoding::BASE64;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use vigil_backend::RestrictedStatus;
+use vigil_data_dir::BRIEFING_DIR;
+use vigil_encryption::Notes;
 use vigil_model::cipher::Cipher;
 use vigil_model::{EventId, NodeId, Timestamp};
 
@@ -18,8 +20,6 @@ use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
-use crate::base::data_dir::BRIEFING_DIR;
-use crate::base::encryption::Notes;
 use crate::base::subsystem::Foundation;
 
 /// How long a full member's promise to notify is relied on, while that member can be reached.

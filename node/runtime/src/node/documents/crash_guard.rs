@@ -13,10 +13,10 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use parking_lot::Mutex;
+use vigil_data_dir::UNFINISHED_DOCUMENTS_FILE;
 use vigil_model::Hash;
 
 use crate::base::cluster::software::VERSION;
-use crate::base::data_dir::UNFINISHED_DOCUMENTS_FILE;
 
 /// Fewer than the five starts after which systemd gives up.
 const ATTEMPTS_MAX: u32 = 3;

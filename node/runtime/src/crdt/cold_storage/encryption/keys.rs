@@ -1,11 +1,11 @@
 //! The archive keys of this node: getting them, passing them on, and renewing the one for new objects.
 
 use vigil_crdt::control::{Control, Op};
+use vigil_encryption::envelope::Header;
+use vigil_encryption::random;
+use vigil_encryption::shared_keys::{Keys, SharedKeys, id_of};
 use vigil_model::NodeId;
 
-use crate::base::cluster::identity::random;
-use crate::base::encryption::envelope::Header;
-use crate::base::encryption::shared_keys::{Keys, SharedKeys, id_of};
 use crate::base::limits::COLD_KEYS_MAX;
 use crate::crdt::cold_storage::{ColdStorage, ColdStorageError};
 

@@ -11,15 +11,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
 use parking_lot::Mutex;
+use vigil_cold::object::{ObjectName, name};
 use vigil_crdt::control::ColdObject;
+use vigil_encryption::envelope::{Decryptor, Encryptor, Header};
+use vigil_encryption::shared_keys::{Keys, public_key};
 use vigil_model::Hash;
 
 pub(super) use self::recovery::RecoveryKey;
 pub(super) use self::sharing::KeySharing;
-use super::object::{ObjectName, name};
 use super::{ColdStorage, ColdStorageError};
-use crate::base::encryption::envelope::{Decryptor, Encryptor, Header};
-use crate::base::encryption::shared_keys::{Keys, public_key};
 
 /// The directory of a mark that is named after the public recovery key. It stops a node that lacks the record of that
 /// key: one that was restored, is cut off, or has joined another cluster. No node takes the key from there, because

@@ -2,10 +2,10 @@
 
 use vigil_backend::{ArchiveEncryption, ClusterFailure, EncryptArchive, FailureKind, fail};
 use vigil_crdt::control::Control;
+use vigil_encryption::shared_keys::{id_of, public_key};
 use vigil_model::Hash;
 
 use super::RecoveryKey;
-use crate::base::encryption::shared_keys::{id_of, public_key};
 use crate::crdt::cold_storage::ColdStorage;
 
 impl ColdStorage {

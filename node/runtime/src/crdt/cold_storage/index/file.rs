@@ -3,12 +3,20 @@
 use std::ops::Range;
 use std::sync::atomic::Ordering;
 
+use vigil_cold::index::{self, UnusableIndex};
+use vigil_encryption::envelope::{Decryptor, Header, stored_range};
 use vigil_model::Hash;
 
-use super::format::UnusableIndex;
-use super::lookup::LookupError;
-use crate::base::encryption::envelope::{Decryptor, Header, stored_range};
 use crate::crdt::cold_storage::ColdStorage;
+use crate::crdt::cold_storage::error::ColdStorageError;
+
+type LookupError = index::LookupError<ColdStorageError>;
+
+impl From<ColdStorageError> for LookupError {
+    fn from(error: ColdStorageError) -> LookupError {
+        LookupError::Store(error)
+    }
+}
 
 /// How an index is stored. Its first bytes tell, and remembering that saves a request for each later part.
 #[derive(Clone)]

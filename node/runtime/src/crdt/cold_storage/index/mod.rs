@@ -1,46 +1,30 @@
-//! The index of an object: a signed file beside it with the object's times and terms
-//! (`docs/internals/formats/archive.md`).
-//!
-//! It only ever rules an object out. Without a usable index the object is fetched, so losing one costs only time.
-//!
-//! It holds words of events, so it must go when they are erased. Its name is that of a leftover copy of its object, and
-//! so the releases that do not know indexes delete it too, before they report an erasure.
+//! Writes and asks the [indexes](vigil_cold::index) of the objects in cold storage.
 
-mod build;
 mod file;
-mod filter;
-mod format;
-mod lookup;
-#[cfg(test)]
-mod tests;
 
+use std::ops::Range;
+
+use vigil_cold::index::{LookupError, StoredIndex, index_of, is_indexed, name_for};
+use vigil_cold::object::{Opened, name};
 use vigil_crdt::control::ColdObject;
-use vigil_model::Class;
+use vigil_encryption::envelope::stored_bytes;
+use vigil_index::Prune;
+use vigil_model::NodeId;
+use vigil_query::TimeRange;
 
+use self::file::IndexFile;
 pub(super) use self::file::IndexForm;
-pub(super) use self::lookup::{IndexCache, Verdict};
 use super::ColdStorage;
 use super::encryption::Writing;
 use super::error::ColdStorageError;
-use super::object::{Opened, name};
-use crate::base::encryption::envelope::stored_bytes;
 
-const OBJECT_ENDING: &str = ".vigil";
-const INDEX_ENDING: &str = "-index.vigil";
-
-/// Returns the name of an object's index.
-pub(super) fn name_for(object: &str) -> String {
-    format!("{}{INDEX_ENDING}", object.strip_suffix(OBJECT_ENDING).unwrap_or(object))
-}
-
-/// Returns the name of the object to which an index belongs; `None` if `found` is no index.
-pub(super) fn object_of(found: &str) -> Option<String> {
-    found.strip_suffix(INDEX_ENDING).map(|stem| format!("{stem}{OBJECT_ENDING}"))
-}
-
-/// Samples have no terms of their own, and are read together with the definitions before them.
-fn is_indexed(class: Class) -> bool {
-    class != Class::Metrics
+/// What an index says about its object and a query.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    MayMatch,
+    RuledOut,
+    /// The object has no usable index.
+    Unindexed,
 }
 
 impl ColdStorage {
@@ -54,7 +38,7 @@ impl ColdStorage {
         if !is_indexed(listed.class) {
             return Ok(());
         }
-        let bytes = build::index_of(&*self.store, listed, opened, &self.identity.key)?;
+        let bytes = index_of(&*self.store, listed, opened, &self.identity.key)?;
         self.wait(self.opened()?.put(&name_for(&name(listed)), writing.encode(bytes)?))
     }
 
@@ -66,7 +50,7 @@ impl ColdStorage {
         }
         let objects = self.opened()?;
         let index = name_for(&name(listed));
-        let correct = build::index_of(&*self.store, listed, opened, &self.identity.key)?;
+        let correct = index_of(&*self.store, listed, opened, &self.identity.key)?;
         let stored = self.wait(objects.get(&index, stored_bytes(correct.len() as u64)));
         let content = stored.and_then(|stored| self.decode(&index, stored.unwrap_or_default()));
         if content.is_ok_and(|content| content == correct) {
@@ -79,5 +63,38 @@ impl ColdStorage {
             tracing::info!(name = index, "wrote the index of an object in cold storage");
         }
         Ok(())
+    }
+
+    /// Whether the index can rule an object out that [`ColdStorage::lacking`] has returned for this time.
+    pub(crate) fn is_worth_asking(object: &ColdObject, prune: &Prune, time: &TimeRange) -> bool {
+        let may_fall_in_a_pause = !time.contains(object.first) && !time.contains(object.last);
+        is_indexed(object.class) && (*prune != Prune::All || may_fall_in_a_pause)
+    }
+
+    /// Returns what the index says about an object, and the size of the parts that this took.
+    pub(crate) fn ask_index(
+        &self,
+        object: &ColdObject,
+        prune: &Prune,
+        time: &TimeRange,
+    ) -> Result<(Verdict, u64), ColdStorageError> {
+        let name = name_for(&name(object));
+        let file = IndexFile { cold_storage: self, name: &name, object: object.hash };
+        let read = |range: Range<usize>| file.read(range);
+        // Members rewrite the objects of a removed one.
+        let may_sign = |signer: &NodeId| *signer == object.log.node || self.members.snapshot().is_full(signer);
+        let index = StoredIndex { object: object.hash, read: &read, may_sign: &may_sign, cache: &self.indexes };
+        match index.may_match(prune, time) {
+            Ok((true, bytes)) => Ok((Verdict::MayMatch, bytes)),
+            Ok((false, bytes)) => Ok((Verdict::RuledOut, bytes)),
+            Err(LookupError::Store(error)) => Err(error),
+            Err(LookupError::Unusable(why)) => {
+                tracing::debug!(name, %why, "an index in cold storage is not used");
+                // Its author may have written it again, with another salt.
+                self.index_forms.remove(&object.hash);
+                self.indexes.forget(object.hash);
+                Ok((Verdict::Unindexed, 0))
+            }
+        }
     }
 }

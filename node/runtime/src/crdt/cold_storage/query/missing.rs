@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use vigil_backend::{Missing, MissingKind};
+use vigil_cold::object::{ObjectName, name};
 use vigil_crdt::control::ColdObject;
 use vigil_index::SourceError;
 use vigil_model::units::size_round;
@@ -12,7 +13,6 @@ use vigil_query::TimeRange;
 
 use super::FetchedData;
 use crate::crdt::cold_storage::ColdStorage;
-use crate::crdt::cold_storage::object::{ObjectName, name};
 
 /// Maximum number of objects and of failures that a result names.
 const NAMED_MAX: usize = 8;

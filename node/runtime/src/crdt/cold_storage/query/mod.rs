@@ -15,6 +15,7 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::{Mutex, RwLock};
 use vigil_backend::QueryRequest;
+use vigil_cold::object::ObjectName;
 use vigil_crdt::body::{self, Salts};
 use vigil_crdt::control::{ColdObject, Control};
 use vigil_fate::{LegalHolds, NUMBERING_TIME_MAX};
@@ -28,7 +29,6 @@ use self::load::Budget;
 use self::missing::{LeftOut, Omissions};
 use super::ColdStorage;
 use super::cache::Fetched;
-use super::object::ObjectName;
 use crate::crdt::retention::hold_filter;
 
 /// Hash domain for numbering logs that are not stored locally.

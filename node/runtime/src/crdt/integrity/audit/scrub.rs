@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use vigil_backend::{DamageStatus, WalkState, WalkStatus};
 use vigil_crdt::LogStore;
 use vigil_crdt::audit::{AuditPosition, Damage, Part, Report, Round, Serial, Tally};
+use vigil_data_dir::SCRUB_FILE;
 use vigil_model::{LogId, Timestamp};
 use vigil_os::Durability;
 
@@ -14,7 +15,6 @@ use super::status::{damage_status, walk_status};
 use super::{AuditTracker, Auditor};
 use crate::base::clock;
 use crate::base::clock::Instant;
-use crate::base::data_dir::SCRUB_FILE;
 use crate::base::os::cpu::of_this_thread;
 
 /// Seconds of sleep per second of CPU time.

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use vigil_backend::{JoinOfferRequest, WAITING_TO_JOIN};
 use vigil_client::{Client, Credentials, NoAnswer, Reply, Trust, read_json};
+use vigil_encryption::random;
 
 use super::shared_secret::{Offer, SharedSecret};
-use crate::base::cluster::identity::random;
 use crate::base::error::RunError;
 use crate::base::task::blocking;
 

@@ -12,6 +12,7 @@ use vigil_backend::{
     ClusterFailure, FailureKind, InviteRequest, JoinOffer, JoinOfferRequest, ProfileName, fail, run_blocking,
 };
 use vigil_crdt::control::{Adopted, MemberState, Op, Profile};
+use vigil_encryption::random;
 use vigil_model::ticket::{self, JoinContext, JoinSide};
 use vigil_model::{Hash, NodeId, Timestamp};
 
@@ -21,7 +22,7 @@ use super::shared_secret::{Offer, SharedSecrets};
 use super::words;
 use crate::base::clock;
 use crate::base::cluster::home_cluster::Home;
-use crate::base::cluster::identity::{Identity, random};
+use crate::base::cluster::identity::Identity;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::cluster::software;
@@ -178,7 +179,7 @@ impl JoinEndpoint {
 
     async fn hello(&self, peer: NodeId, address: String, hello: Hello) -> Result<Answer, Refused> {
         self.check_hello(&peer, &hello)?;
-        if self.is_member(&peer) {
+        if self.is_member(&peer) && !hello.invite.is_some_and(|invite| self.may_admit_again(&peer, &invite)) {
             return Ok(self.admitted(&peer));
         }
         self.check_can_admit()?;
@@ -186,6 +187,17 @@ impl JoinEndpoint {
             Some(invite) => self.challenge(peer, invite, hello),
             None => self.wait(peer, address, hello).await,
         }
+    }
+
+    /// Whether a member may bring the logs that it wrote while it had forgotten its cluster. That takes a ticket, because
+    /// a further admission keeps a member in even if its first one turns out to be void.
+    fn may_admit_again(&self, peer: &NodeId, invite: &Hash) -> bool {
+        let is_for_full_member = match self.shared_ticket(invite) {
+            Some((_, admission)) => !admission.restricted,
+            None => self.invites.lock().valid(invite, peer, clock::now()).is_ok_and(|ticket| !ticket.restricted),
+        };
+        let keeps_rights = self.members.snapshot().may_admit_again(&self.identity.log.node, peer);
+        is_for_full_member && keeps_rights && self.check_can_admit().is_ok()
     }
 
     fn home(&self) -> &Home {
@@ -363,14 +375,15 @@ impl JoinEndpoint {
         invite: Option<Hash>,
         logs: &[WrittenLog],
     ) -> Result<Answer, Refused> {
+        let mut adopted: Vec<Adopted> = logs.iter().map(Adopted::from).filter(|log| log.log.node == peer).collect();
+        adopted.sort_unstable();
+        adopted.dedup_by_key(|log| log.log);
         if self.is_member(&peer) {
+            self.admit_again(peer, invite, adopted).await?;
             return Ok(self.admitted(&peer));
         }
         let free_name = self.members.free_name(&name, &peer);
         let Admission { profile, restricted } = self.redeem(&peer, &free_name, invite)?;
-        let mut adopted: Vec<Adopted> = logs.iter().map(Adopted::from).filter(|log| log.log.node == peer).collect();
-        adopted.sort_unstable();
-        adopted.dedup_by_key(|log| log.log);
         let op = Op::Admit { node: peer, name: free_name.clone(), profile, adopted, restricted };
         self.admin.change(op).await?;
         self.pending.lock().remove(&peer);
@@ -379,6 +392,20 @@ impl JoinEndpoint {
         }
         self.report_admission(&peer, &name, &free_name, invite).await;
         Ok(self.admitted(&peer))
+    }
+
+    /// Adopts those logs of a member that the cluster does not know yet.
+    async fn admit_again(&self, peer: NodeId, invite: Option<Hash>, mut adopted: Vec<Adopted>) -> Result<(), Refused> {
+        let control = self.members.snapshot();
+        adopted.retain(|log| control.would_adopt(log));
+        let is_allowed = invite.is_some_and(|invite| self.may_admit_again(&peer, &invite));
+        let Some(member) = control.member(&peer).filter(|_| is_allowed && !adopted.is_empty()) else { return Ok(()) };
+        let name = self.members.name(&peer);
+        self.redeem(&peer, &name, invite)?;
+        let op = Op::Admit { node: peer, name: name.clone(), profile: member.profile, adopted, restricted: false };
+        self.admin.change(op).await?;
+        self.report_admission(&peer, &name, &name, invite).await;
+        Ok(())
     }
 
     /// Logs and audits an admission, since no person may be watching it. A node that returns with an empty data

@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use serde::{Deserialize, Serialize};
 use vigil_backend::{ClusterFailure, FailureKind, InviteRequest, InviteState, InviteStatus, ProfileName, Uses, fail};
+use vigil_data_dir::{INVITES_FILE, write_private};
+use vigil_encryption::EncryptionError;
 use vigil_model::ticket::ticket_id;
 use vigil_model::{Hash, NodeId, Timestamp};
 
 use super::messages::Refused;
-use crate::base::data_dir::INVITES_FILE;
 use crate::base::error::RunError;
-use crate::base::os::files::write_private;
 
 /// Maximum number of stored tickets, including used and expired ones.
 const INVITES_MAX: usize = 1_000;
@@ -32,6 +32,8 @@ pub(crate) enum InviteError {
     /// Its secret could not be drawn or written.
     #[error(transparent)]
     NotStored(#[from] RunError),
+    #[error(transparent)]
+    NoSecret(#[from] EncryptionError),
 }
 
 /// A stored ticket.
@@ -270,7 +272,7 @@ impl Invites {
 
     fn save(&self) -> Result<(), RunError> {
         let text = serde_json::to_string_pretty(&self.invites).expect("plain data");
-        write_private(&self.path, &format!("{text}\n"))
+        Ok(write_private(&self.path, &format!("{text}\n"))?)
     }
 }
 

@@ -12,6 +12,7 @@ use crossbeam_channel::Sender;
 use vigil_backend::{ClusterFailure, FailureKind, JoinState, JoinStatus, fail, run_blocking};
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Adopted, Control};
+use vigil_encryption::random;
 use vigil_gossip_libp2p::{DialFailure, Transport};
 use vigil_model::ticket::{self, JoinContext, JoinSide, Ticket, TicketError};
 use vigil_model::{ClusterId, Hash, NodeId};
@@ -19,7 +20,7 @@ use vigil_model::{ClusterId, Hash, NodeId};
 use super::messages::{Answer, Hello, Request, VERSION, WrittenLog, decode, encode};
 use super::{erasures, pass, words};
 use crate::base::cluster::home_cluster::{Contact, Home};
-use crate::base::cluster::identity::{Identity, random};
+use crate::base::cluster::identity::Identity;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_snapshot::PeerTracker;
 use crate::base::limits::JOIN_PENDING_MAX;
@@ -141,11 +142,12 @@ impl Joining {
             Ok(Greeting::Contacted(contacted)) => {
                 Joined { result: self.complete_join(*contacted).await, restart: true }
             }
-            // Already admitted: the process died before it learned that.
+            // It was a member already, and the other side does not admit it again.
             Ok(Greeting::Admitted(contacted, home)) => {
                 let warning = "this node was admitted at an earlier attempt; events that it has accepted since then \
                                can be queried only on this node";
-                Joined { result: self.save_cluster(&contacted, &home, Some(warning.to_owned())), restart: true }
+                let warning = (home.cluster != self.identity.home.cluster).then(|| warning.to_owned());
+                Joined { result: self.save_cluster(&contacted, &home, warning), restart: true }
             }
         }
     }
@@ -296,6 +298,7 @@ impl Joining {
         self.check_alone(contacted.cluster == self.identity.home.cluster)?;
         let Redeem { invite, proof } = contacted.redeem.as_ref().expect("a contacted peer comes with a proof");
         let mut own_logs = self.own_logs();
+        own_logs.retain(|log| log.cluster != contacted.cluster);
         let warning = keep_newest(&mut own_logs);
         let logs: Vec<WrittenLog> = own_logs.iter().map(WrittenLog::from).collect();
         let request = Request::Redeem { invite: *invite, proof: *proof, logs };

@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, MutexGuard};
 use vigil_crdt::{LogStore, StoreError};
+use vigil_fate::mask::ErasureMask;
 use vigil_metrics::index::{Index, IndexReader, SharedIndex};
 use vigil_model::LogId;
 use vigil_model::cipher::Cipher;
@@ -25,7 +26,6 @@ use crate::base::cluster::members::Members;
 use crate::base::error::RunError;
 use crate::base::shared::Shared;
 use crate::base::subsystem::Foundation;
-use crate::crdt::erased::mask::ErasureMask;
 use crate::crdt::retention::RetentionTracker;
 
 /// How long queries wait for an index that has fallen behind. After that, they answer at once with a warning.

@@ -14,12 +14,12 @@ use std::sync::Arc;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use vigil_backend::Backend;
+use vigil_data_dir::HOST_DIR;
 use vigil_host::InputSettings;
 use vigil_ingest::{Source, Sources};
 
 pub(super) use self::state::HostState;
 use super::{InputState, TIME_LIMIT};
-use crate::base::data_dir::HOST_DIR;
 use crate::base::subsystem::Foundation;
 use crate::index::series::SeriesStore;
 

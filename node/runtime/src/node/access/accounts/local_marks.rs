@@ -8,10 +8,9 @@ use parking_lot::RwLock;
 use vigil_accounts::Mark;
 use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_crdt::control::Change;
+use vigil_data_dir::{SIGN_INS_FILE, write_private};
 
-use crate::base::data_dir::SIGN_INS_FILE;
 use crate::base::limits::LOCAL_MARKS_MAX;
-use crate::base::os::files::write_private;
 
 pub(super) struct LocalMarks {
     path: PathBuf,

@@ -12,14 +12,14 @@ use vigil_accounts::personal::{self, Location, Topic, VALUE_BYTES_MAX};
 use vigil_backend::{ClusterFailure, FailureKind, fail, restricted_member};
 use vigil_crdt::control::{Change, Control, Op};
 use vigil_crdt::{LogStore, StoreError};
+use vigil_encryption::EncryptionError;
+use vigil_encryption::shared_keys::{self, Keys};
 use vigil_model::cipher::Key;
 use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, RequestId, Value};
 
 use crate::base::clock;
-use crate::base::cluster::identity::{self, Identity};
+use crate::base::cluster::identity::Identity;
 use crate::base::cluster::members::Members;
-use crate::base::encryption::shared_keys::{self, Keys};
-use crate::base::error::RunError;
 use crate::base::subsystem::Foundation;
 use crate::base::writing::admin::{Admin, not_written};
 use crate::crdt::personal::{CIPHERTEXT, KEYS};
@@ -264,10 +264,10 @@ fn context(owner: PersonId, topic: &str) -> Vec<u8> {
 }
 
 fn random<const N: usize>() -> Result<[u8; N], ClusterFailure> {
-    identity::random().map_err(internal)
+    vigil_encryption::random().map_err(internal)
 }
 
-fn internal(error: RunError) -> ClusterFailure {
+fn internal(error: EncryptionError) -> ClusterFailure {
     fail(FailureKind::Internal, "internal", &error.to_string(), "try again")
 }
 

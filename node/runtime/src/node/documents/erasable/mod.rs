@@ -27,7 +27,6 @@ use self::topics::TopicLocations;
 use self::unreadable::Unreadable;
 use super::{History, Listing, Revision};
 use crate::base::clock::{self, Instant};
-use crate::base::cluster::identity;
 use crate::base::cluster::members::Members;
 
 /// Versions that are kept of a shared document. Edits can be merged while their common ancestor is among them.
@@ -223,7 +222,7 @@ pub(crate) fn topic_prefix(kind: &Kind) -> String {
 }
 
 fn random_name() -> Result<String, ClusterFailure> {
-    Ok(HEXLOWER.encode(&identity::random::<8>().map_err(internal)?))
+    Ok(HEXLOWER.encode(&vigil_encryption::random::<8>().map_err(internal)?))
 }
 
 fn internal(error: impl std::error::Error) -> ClusterFailure {
