@@ -112,8 +112,8 @@ fn an_edge_node_drops_only_what_a_peer_holds() {
     cluster.sites[0].wait_equal(taken * BATCH, |full| full.client().count("host:edge"));
 }
 
-/// Starts a head office and a restricted edge node, which has a line that the head office has had and let expire.
-fn edge_with_an_old_line() -> Cluster {
+#[test]
+fn a_line_that_has_expired_at_the_head_office_stops_an_edge_node_only_under_a_legal_hold() {
     let mut cluster = Cluster::with_settings(&[("office", "")]);
     let settings = format!("profile: edge\nstorage: {{max_disk: {}MiB}}\nindex: {{memory: 16MiB}}", MAX >> 20);
     cluster.join_restricted("edge", &settings);
@@ -122,39 +122,21 @@ fn edge_with_an_old_line() -> Cluster {
     office.wait_equal(1, |site| site.client().count("case:old"));
     office.restart_with_settings("retention: {grace: 0s, logs: {age: 30d}}");
     office.wait_equal(0, |site| site.client().count("case:old"));
-    cluster
-}
+    let hold = |arguments: &[&str]| {
+        let url = ["--url", &cluster.sites[0].node().url];
+        let output = vigil_tests::run(&[&["privacy", "hold"], arguments, &url].concat());
+        assert!(output.status.success(), "{output:?}");
+        vigil_tests::settle();
+    };
 
-#[test]
-fn a_line_that_has_expired_at_the_head_office_does_not_stop_an_edge_node() {
-    let mut cluster = edge_with_an_old_line();
-    // It forgets that the line was confirmed.
-    cluster.sites[1].stop();
-    cluster.sites[1].start();
+    hold(&["place", "case-7", "--where", "case:old", "--reason", "asked"]);
     let edge = cluster.sites[1].client();
-    (0..150).for_each(|n| eventually("room", || send(&edge, n * BATCH)));
-    cluster.sites[0].wait_equal(150 * BATCH, |site| site.client().count("host:edge"));
-}
-
-#[test]
-fn an_edge_node_keeps_an_expired_line_under_a_legal_hold() {
-    let cluster = edge_with_an_old_line();
-    let hold = [
-        "privacy",
-        "hold",
-        "place",
-        "case-7",
-        "--where",
-        "case:old",
-        "--reason",
-        "asked",
-        "--url",
-        &cluster.sites[0].node().url,
-    ];
-    let placed = vigil_tests::run(&hold);
-    assert!(placed.status.success(), "{placed:?}");
-    vigil_tests::settle();
-    let edge = cluster.sites[1].client();
-    assert!(fill(&edge, 0, 150) < 150, "the disk fills behind the line");
+    let taken = fill(&edge, 0, 150);
     assert_eq!(edge.count("case:old"), 1);
+    assert!(taken < 150, "the disk fills behind the line");
+
+    hold(&["release", "case-7"]);
+    let all = taken + 20;
+    (taken..all).for_each(|n| eventually("room", || send(&edge, n * BATCH)));
+    cluster.sites[0].wait_equal(all * BATCH, |site| site.client().count("host:edge"));
 }

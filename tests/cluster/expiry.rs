@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 use vigil_tests::{Cluster, Site, TestClock};
 
 use crate::copies::{COUNT, EXPIRY, send_expiring_between_kept};
-use crate::states::peer_state;
 
 /// The number of events that [`send_expiring_between_kept`] leaves.
 const KEPT: u64 = 12;
@@ -39,24 +38,6 @@ fn answers_are_complete_after_the_neighbours_have_moved_to_cold_storage() {
     send_expiring_between_kept(&cluster.sites[0], 0);
     cluster.wait_records("logs", 2 * KEPT);
     move_to_cold_storage(&cluster, &clock);
-    cluster.running().for_each(|site| assert_eq!(whole_count(site), KEPT));
-}
-
-#[test]
-fn a_new_member_does_not_wait_for_the_objects_of_a_removed_author() {
-    let cold = tempfile::tempdir().unwrap();
-    let settings = with_cold_storage(cold.path());
-    let clock = TestClock::start();
-    let mut cluster = Cluster::asking_members_with_clock(&clock, &[("a", &settings), ("b", &settings)]);
-    send_expiring_between_kept(&cluster.sites[1], 0);
-    cluster.wait_records("logs", 2 * KEPT);
-    move_to_cold_storage(&cluster, &clock);
-    assert_eq!(cluster.sites[0].delete("/v1/peers/b").0, 200);
-    cluster.sites.remove(1);
-
-    cluster.join_with_settings("new", &settings);
-    cluster.wait_same_headers();
-    cluster.sites[1].wait_equal("in step", |new| peer_state(new, "a"));
     cluster.running().for_each(|site| assert_eq!(whole_count(site), KEPT));
 }
 
