@@ -137,6 +137,7 @@ fn a_bucket_that_never_answers_is_a_problem_of_the_node() {
     let site = &mut cluster.sites[0];
     site.set("AWS_ACCESS_KEY_ID", "key");
     site.set("AWS_SECRET_ACCESS_KEY", "secret");
+    let _unsettled = unsettled("the worker of cold storage hangs at the bucket");
     site.restart_with_settings(&format!("archive: {{to: 's3://bucket', endpoint: '{endpoint}', region: us-east-1}}"));
     let get = |site: &Site, path| site.client().get(path, &[]).expect("reachable").json();
     site.wait("it says so", |site| get(site, "/v1/archive")["problem"] == "the store does not answer");
