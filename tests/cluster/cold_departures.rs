@@ -2,13 +2,13 @@
 
 use std::path::Path;
 use std::process::Command;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 use vigil_model::Timestamp;
-use vigil_tests::{Cluster, Site, dated_events, files_with, run};
+use vigil_tests::{Cluster, Site, TestClock, dated_events, files_with, run};
 
-use crate::states::archived_events;
+use crate::states::{archived_events, first_erasure};
 
 const DAY: i64 = 86_400;
 const COUNT: (&str, &str) = ("q", "* | stats count() as n");
@@ -182,4 +182,34 @@ fn an_object_stays_listed_if_the_remover_of_its_author_had_not_heard_of_it() {
 
     cluster.sites[1].start();
     cluster.running().for_each(|site| site.wait_equal(100, whole_count));
+}
+
+#[test]
+fn objects_that_no_member_heard_of_are_erased_or_named_after_the_removal_of_their_author() {
+    let store = tempfile::tempdir().expect("a place for tests");
+    let shared = settings(store.path());
+    let clock = TestClock::start();
+    let mut cluster = Cluster::asking_members_with_clock(&clock, &[("hq", &shared), ("shop", "")]);
+    cluster.sites[1].client().ingest(&dated_events(0..100, "heard", -DAY));
+    cluster.wait_in_step();
+    cluster.sites[0].stop();
+    let shop = &mut cluster.sites[1];
+    shop.restart_with_settings(&shared);
+    shop.client().ingest(&dated_events(0..7, "unheard", -DAY));
+    // It waits five minutes for a member before it uploads.
+    clock.advance(Duration::from_secs(6 * 60));
+    shop.wait_equal(107, archived_events);
+    shop.kill();
+    let hq = &mut cluster.sites[0];
+    hq.start();
+    let stray = "has left objects in cold storage that no query reads and no erasure reaches (1 in all";
+    assert!(remove(hq, "shop").contains(stray));
+    assert_eq!(archived_events(hq), 100);
+
+    let erase = ["privacy", "erase", "--where", "n:<5", "--reason", "asked", "--yes", "--wait", "--url"];
+    let erased = run(&[&erase[..], &[hq.node().url.as_str()]].concat());
+    assert!(erased.status.success(), "{erased:?}");
+    assert_eq!(archived_events(hq), 95);
+    assert!(first_erasure(hq)["remains"].to_string().contains(stray));
+    hq.wait_equal(95, whole_count);
 }

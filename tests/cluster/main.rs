@@ -30,6 +30,7 @@ mod merging;
 mod ninety_days;
 mod placement;
 mod pruning;
+mod recoveries;
 mod refusals;
 mod remote;
 mod removal;

@@ -1,38 +1,51 @@
-//! Tests that a restore is whole: positions, cursors and certificates return, and so do events that expired by mistake.
+//! Tests that a restore is whole: positions and cursors return, and the node says what it lacks.
 
 use std::io::Write;
 use std::ops::Range;
 use std::path::Path;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 use vigil_tests::{Cluster, Site, dated_events, free_port, run};
 
 use crate::events;
 use crate::remote::tails::{first_cursor, tail_of};
+use crate::states::archived_events;
 
-const DAY_S: i64 = 24 * 60 * 60;
-
-fn command(site: &Site, arguments: &[&str], code: i32) -> Value {
+pub(crate) fn command(site: &Site, arguments: &[&str], code: i32) -> Value {
     let output = run(&[arguments, &["--url", &site.node().url, "--json"]].concat());
     assert_eq!(output.status.code(), Some(code), "{arguments:?}: {output:?}");
     serde_json::from_slice(&output.stdout).expect("JSON")
 }
 
 /// Returns the path of the new backup.
-fn back_up(site: &Site) -> String {
+pub(crate) fn back_up(site: &Site) -> String {
     let made = command(site, &["backup", &site.dir.with_file_name("backups").to_string_lossy()], 0);
     made["path"].as_str().expect("a path").to_owned()
 }
 
 /// Replaces the data directory of a site, as after the loss of its machine.
-fn restore(site: &mut Site, backup: &str) {
+pub(crate) fn restore(site: &mut Site, backup: &str) {
+    restore_with(site, &[backup]);
+}
+
+fn restore_with(site: &mut Site, arguments: &[&str]) {
     site.stop();
     let lost = site.dir.with_extension("lost");
     std::fs::rename(&site.dir, &lost).expect("writable");
     let key = lost.join("node.key");
-    let output = run(&["restore", backup, "--data-dir", &site.dir.to_string_lossy(), "--key", &key.to_string_lossy()]);
+    let target = ["--data-dir", &site.dir.to_string_lossy(), "--key", &key.to_string_lossy()];
+    let output = run(&[&["restore"], arguments, &target].concat());
     assert!(output.status.success(), "{output:?}");
     site.listen_at(&format!("127.0.0.1:{}", free_port()));
+    site.start();
+}
+
+fn restart_with_only_its_key(site: &mut Site) {
+    site.stop();
+    let key = std::fs::read(site.dir.join("node.key")).expect("readable");
+    std::fs::remove_dir_all(&site.dir).expect("writable");
+    std::fs::create_dir(&site.dir).expect("writable");
+    std::fs::write(site.dir.join("node.key"), key).expect("writable");
     site.start();
 }
 
@@ -107,12 +120,7 @@ fn a_member_that_forgot_its_cluster_brings_the_events_that_it_took_meanwhile() {
 
     // The same with nothing but its key.
     let site = &mut cluster.sites[1];
-    site.stop();
-    let key = std::fs::read(site.dir.join("node.key")).unwrap();
-    std::fs::remove_dir_all(&site.dir).unwrap();
-    std::fs::create_dir(&site.dir).unwrap();
-    std::fs::write(site.dir.join("node.key"), key).unwrap();
-    site.start();
+    restart_with_only_its_key(site);
     site.client().ingest(&events(0..3, "again"));
     cluster.sites[1].join_by(&cluster.sites[0].invite());
     cluster.running().for_each(|site| site.wait_equal(20, |site| site.client().count("*")));
@@ -158,63 +166,57 @@ fn every_file_of_a_node_is_in_the_registry() {
     cluster.sites[0].wait("the file is named", |site| site.node().printed().contains(UNKNOWN));
 }
 
-fn keeping(age: &str) -> String {
-    format!("retention: {{grace: 0s, logs: {{age: {age}}}}}")
+#[test]
+fn a_lone_node_names_the_events_of_which_a_restore_has_brought_only_the_headers() {
+    let mut cluster = Cluster::with_settings(&[("a", "")]);
+    let site = &mut cluster.sites[0];
+    site.client().ingest(&dated_events(0..10, "early", -7_200));
+    let backup = back_up(site);
+    site.client().ingest(&dated_events(0..20, "late", 0));
+    let lost = site.dir.with_extension("lost").to_string_lossy().into_owned();
+    restore_with(site, &[&backup, "--erasures", &lost]);
+    let is_whole = |to| site.client().get("/v1/query", &[("q", "*"), ("to", to)]).unwrap().is_whole();
+    assert_eq!([is_whole("-1h"), is_whole("now")], [true, false]);
+
+    command(site, &["import", &lost], 0);
+    assert_eq!((is_whole("now"), site.client().count("*")), (true, 30));
 }
 
 #[test]
-fn events_that_an_edge_node_still_has_come_back_to_the_head_office() {
-    let mut cluster = Cluster::asking_members(&[("office", &keeping("90d")), ("edge", "profile: edge")]);
-    cluster.sites[1].client().ingest(&dated_events(0..100, "old", -20 * DAY_S));
-    let office = &mut cluster.sites[0];
-    office.wait_equal(100, |site| site.records_here("logs"));
-    let backup = back_up(office);
-    office.restart_with_settings(&keeping("9d"));
-    office.wait_equal(0, |site| site.records_here("logs"));
-    office.restart_with_settings(&keeping("90d"));
-    office.wait_equal(100, |site| site.client().count("case:old"));
-
-    assert_eq!(command(office, &["import", &backup], 6)["deleted_events"], 100);
-    assert_eq!(command(office, &["import", &backup, "--recover"], 0)["recovered_events"], 100);
-    assert_eq!([office.records_here("logs"), office.client().count("case:old")], [100; 2]);
+fn an_archive_says_that_it_lacks_what_was_uploaded_after_the_backup() {
+    let store = tempfile::tempdir().unwrap();
+    let settings = format!("archive: {{to: 'file://{}', after: 1s, query: always}}", store.path().display());
+    let mut cluster = Cluster::with_settings(&[("a", &settings)]);
+    let site = &mut cluster.sites[0];
+    let backup = back_up(site);
+    site.client().ingest(&dated_events(0..20, "old", -7_200));
+    site.wait_equal(20, archived_events);
+    restore(site, &backup);
+    site.wait_equal(20, archived_events);
+    let file = store.path().join("all.archive");
+    let export = |class| {
+        let arguments = ["export", "--format", "native", "--class", class, "--file", &file.to_string_lossy()];
+        let code = run(&[&arguments[..], &["--url", &site.node().url]].concat()).status.code();
+        std::fs::remove_file(&file).unwrap();
+        code
+    };
+    assert_eq!([export("logs"), export("control")], [Some(6), Some(0)]);
 }
 
 #[test]
-fn events_that_expired_by_mistake_come_back_once_and_erased_ones_do_not() {
-    let mut cluster = Cluster::asking_members(&[("a", &keeping("90d")), ("b", &keeping("90d"))]);
-    let [a, b] = [0, 1].map(|n| cluster.sites[n].client());
-    a.ingest(&dated_events(0..100, "old", -20 * DAY_S));
-    b.ingest(&dated_events(100..150, "old", -20 * DAY_S));
-    a.ingest(&dated_events(0..10, "recent", 0));
-    cluster.wait_in_step();
-    let backup = back_up(&cluster.sites[0]);
-    let erase = ["privacy", "erase", "--where", "case:old n:<5", "--reason", "asked", "--yes", "--no-late", "--wait"];
-    command(&cluster.sites[0], &erase, 0);
-
-    cluster.sites.iter_mut().for_each(|site| site.restart_with_settings(&keeping("9d")));
-    cluster.running().for_each(|site| site.wait_equal(0, |site| site.client().count("case:old")));
-    let import = |site: &Site, more: &[&str], code| command(site, &[&["import", &backup], more].concat(), code);
-    assert_eq!(import(&cluster.sites[0], &["--recover"], 6)["expired_events"], 145);
-
-    cluster.sites.iter_mut().for_each(|site| site.restart_with_settings(&keeping("90d")));
-    assert_eq!(import(&cluster.sites[0], &[], 6)["deleted_events"], 145);
-    assert_eq!(import(&cluster.sites[0], &["--recover"], 0)["recovered_events"], 145);
-    let erase = ["privacy", "erase", "--where", "case:old n:5", "--reason", "asked", "--yes", "--no-late", "--wait"];
-    command(&cluster.sites[0], &erase, 0);
-
-    // The notes of the recovery outlast the other audit events.
-    let forgetful = "retention: {grace: 0s, logs: {age: 90d}, audit: {age: 1s}}";
-    cluster.sites.iter_mut().for_each(|site| site.restart_with_settings(forgetful));
-    let query = [("q", "event.action:=backup.make"), ("class", "audit")];
-    let has_forgotten = |site: &Site| site.client().get("/v1/query", &query).unwrap().json()["rows"] == json!([]);
-    cluster.running().for_each(|site| site.wait("the backup's audit event has expired", has_forgotten));
-    cluster.wait_in_step();
-    let again = import(&cluster.sites[1], &["--recover"], 0);
-    assert_eq!([&again["recovered_events"], &again["recovered_before"]], [&json!(0), &json!(145)]);
-    for site in cluster.running() {
-        assert_eq!(
-            ["case:old", "case:old n:<6", "case:recent"].map(|filter| site.client().count(filter)),
-            [144, 0, 10]
-        );
-    }
+fn the_backup_of_a_node_that_was_started_empty_is_restored_only_by_name() {
+    let mut cluster = Cluster::with_settings(&[("a", "")]);
+    let site = &mut cluster.sites[0];
+    site.client().ingest(&events(0..500, "old"));
+    let full = back_up(site);
+    restart_with_only_its_key(site);
+    let empty = back_up(site);
+    let spare = site.dir.with_extension("spare");
+    let restore = |source: &str| run(&["restore", source, "--data-dir", &spare.to_string_lossy()]);
+    let refused = restore(&site.dir.with_file_name("backups").to_string_lossy());
+    assert!(
+        refused.status.code() == Some(2) && String::from_utf8_lossy(&refused.stderr).contains(&full),
+        "{refused:?}"
+    );
+    assert!(restore(&empty).status.success());
 }

@@ -274,6 +274,15 @@ pub struct Imported {
     /// Deleted events that were left out because they are too old for the present rules too.
     #[serde(default)]
     pub expired_events: u64,
+    /// Deleted events that were left out because the `size` of their class has no room for them.
+    #[serde(default)]
+    pub oversize_events: u64,
+    /// Deleted events that the present rules would keep, but that the archive lacks too. Counted with `recover=true`.
+    #[serde(default)]
+    pub absent_events: u64,
+    /// Deleted events that were left out because an earlier import has stored them again, although those copies are gone.
+    #[serde(default)]
+    pub deleted_again: u64,
     /// Blocks of metrics that retention has deleted, although the present rules would keep them. They cannot be recovered.
     #[serde(default)]
     pub deleted_metric_blocks: u64,

@@ -51,7 +51,8 @@ pub(super) fn routes(api: &mut Routes) {
         op.response(200).json::<Imported>().about("The whole archive is durable on this node").example(json_text!({
             "blocks": 5120, "new_blocks": 312, "new_events": 90211, "repaired_objects": 0, "failed_repairs": [],
             "deleted_events": 0, "recovered_events": 0, "recovered_before": 0, "undecided_events": 0,
-            "events_elsewhere": 0, "expired_events": 0, "deleted_metric_blocks": 0
+            "events_elsewhere": 0, "expired_events": 0, "oversize_events": 0, "absent_events": 0, "deleted_again": 0,
+            "deleted_metric_blocks": 0
         }));
         op.errors(&[400, 409]);
     });

@@ -23,6 +23,7 @@ pub mod mask;
 mod memory;
 mod numberings;
 pub mod policy;
+pub mod recovery;
 mod retention;
 pub mod rules;
 mod stretches;

@@ -36,6 +36,11 @@ impl Encoder {
         bytes
     }
 
+    /// Counts bodies that should be included, but whose blocks are not.
+    pub fn leave_out(&mut self, bodies: u64) {
+        self.totals.left_out += bodies;
+    }
+
     /// Returns the final bytes of the archive.
     pub fn end(mut self) -> Vec<u8> {
         let mut bytes = vec![END];

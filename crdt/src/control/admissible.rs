@@ -69,6 +69,7 @@ impl Control {
                 check_author(author, op)
             }
             Op::Storage { .. } | Op::Place { .. } | Op::Coverage { .. } | Op::Table { .. } => Ok(()),
+            Op::Recover { .. } => check_author(author, op),
             Op::Assign { .. } | Op::AcceptLoss { .. } | Op::WithdrawLoss { .. } | Op::AllowCompaction => Ok(()),
             Op::ReplaceObjects { objects } if objects.iter().any(|object| self.active(&object.log.node)) => {
                 Err(ControlError::Malformed("only objects of a removed member may be replaced by another"))

@@ -16,6 +16,7 @@ use super::hold::Holds;
 use super::late_blocks::LateBlocks;
 use super::losses::Losses;
 use super::placement::PlacementRules;
+use super::recoveries::Recoveries;
 use super::resolve::counts;
 use super::retention::Retired;
 use super::roles::IgnoredChanges;
@@ -31,6 +32,7 @@ pub(super) struct Evidence {
     pub holds: Holds,
     pub late_blocks: LateBlocks,
     pub retired: Retired,
+    pub recoveries: Recoveries,
     pub storage_policies: StoragePolicies,
     pub placement_rules: PlacementRules,
     pub losses: Losses,
@@ -64,6 +66,10 @@ impl Evidence {
             Op::Hold { .. } | Op::Release { .. } => self.holds.add(key, record),
             Op::Stored { .. } | Op::Stolen { .. } => self.late_blocks.add(key, record),
             Op::Retire { .. } | Op::Expire { .. } => drop(self.retired.add(record)),
+            Op::Recover { .. } => {
+                self.retired.add(record);
+                self.recoveries.add(record);
+            }
             Op::Storage { .. } => self.storage_policies.add(key, record),
             Op::Place { .. } | Op::Assign { .. } => self.placement_rules.add(key, record),
             Op::AcceptLoss { .. } | Op::WithdrawLoss { .. } => self.losses.add(record),
@@ -114,7 +120,10 @@ impl Control {
 
     /// Whether `other` has the same retention marks.
     pub fn has_marks_of(&self, other: &Control) -> bool {
-        self.evidence().retired == other.evidence().retired && self.has_end_marks_of(other)
+        let (ours, theirs) = (self.evidence(), other.evidence());
+        ours.retired == theirs.retired
+            && ours.recoveries.has_originals_of(&theirs.recoveries)
+            && self.has_end_marks_of(other)
     }
 
     /// Returns each log and class of which bodies are retired on all nodes.

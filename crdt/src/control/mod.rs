@@ -36,6 +36,7 @@ mod obsolete;
 mod past;
 mod placement;
 mod read;
+mod recoveries;
 mod remains;
 mod resolve;
 mod restate;

@@ -15,7 +15,7 @@ use super::document::{read_changes, read_choices};
 use super::erasure::{read_erase, read_erased};
 use super::hold::{read_hold, read_release};
 use super::placement::{read_assign, read_place};
-use super::retention::{read_ranges, read_retire};
+use super::retention::{read_ranges, read_recovery, read_retire};
 use super::roles::read_role;
 use super::storage_policy::read_storage;
 use super::tables::read_table;
@@ -103,6 +103,7 @@ fn read_op(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
             accepted_at: fields.time("control.accepted_at")?.ok_or(ReadError::Malformed)?,
             ranges: read_ranges(fields)?,
         },
+        kind::RECOVER => read_recovery(fields)?,
         kind::STORAGE => read_storage(fields)?,
         kind::PLACE => read_place(fields)?,
         kind::ASSIGN => read_assign(fields)?,

@@ -56,7 +56,7 @@ impl Retired {
                     new.entry((*log, *class)).or_default().push(0..*blocks);
                 }
             }
-            Op::Expire { ranges } => {
+            Op::Expire { ranges } | Op::Recover { originals: ranges, .. } => {
                 for range in ranges {
                     new.entry((range.log, range.class)).or_default().push(range.seqs.clone());
                 }
@@ -96,12 +96,14 @@ pub(super) fn check_retire(positions: &[Mark]) -> Result<(), ControlError> {
     if control { Err(ControlError::Malformed("control records are never retired")) } else { Ok(()) }
 }
 
-/// Checks that the operation retires or moves to cold storage only logs of `author`, and has only its waivers.
+/// Checks that the operation retires or moves to cold storage only logs of `author`, and names only its own
+/// waivers and copies.
 pub(super) fn check_author(author: &NodeId, op: &Op) -> Result<(), ControlError> {
     let own = match op {
         Op::Retire { positions } => positions.iter().all(|(log, _, _)| log.node == *author),
         Op::Expire { ranges } => ranges.iter().all(|range| range.log.node == *author),
         Op::ColdObjects { objects } => objects.iter().all(|object| object.log.node == *author),
+        Op::Recover { copies, .. } => copies.log.node == *author,
         Op::Waive { waivers } => waivers.iter().all(|waiver| waiver.by == *author),
         _ => true,
     };
@@ -122,12 +124,12 @@ pub(super) fn push_retire(fields: &mut RecordBuilder, positions: &[Mark]) {
 
 pub(super) fn push_ranges(fields: &mut RecordBuilder, kind: &str, ranges: &[ExpiredRange]) {
     fields.push("control.kind", Value::Str(kind));
-    let mut out = Vec::with_capacity(ranges.len() * 56);
-    for range in ranges {
-        pack_mark(&(range.log, range.class, range.seqs.start), &mut out);
-        put_varint(&mut out, range.seqs.end);
-    }
-    fields.push("control.ranges", Value::Bytes(&out));
+    fields.push("control.ranges", Value::Bytes(&pack_ranges(ranges)));
+}
+
+pub(super) fn push_recovery(fields: &mut RecordBuilder, originals: &[ExpiredRange], copies: &ExpiredRange) {
+    push_ranges(fields, kind::RECOVER, originals);
+    fields.push("control.copies_in", Value::Bytes(&pack_ranges(std::slice::from_ref(copies))));
 }
 
 pub(super) fn read_retire(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
@@ -135,11 +137,27 @@ pub(super) fn read_retire(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
 }
 
 pub(super) fn read_ranges(fields: &Fields<'_, '_>) -> Result<Vec<ExpiredRange>, ReadError> {
-    let unpack_range = |reader: &mut Reader<'_>| {
-        let (log, class, start) = unpack_mark(reader)?;
-        Some(ExpiredRange { log, class, seqs: start..reader.varint()? })
-    };
     unpack(fields.bytes("control.ranges")?, unpack_range)
+}
+
+pub(super) fn read_recovery(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
+    let copies = unpack(fields.bytes("control.copies_in")?, unpack_range)?;
+    let [copies] = <[ExpiredRange; 1]>::try_from(copies).map_err(|_| ReadError::Malformed)?;
+    Ok(Op::Recover { originals: read_ranges(fields)?, copies })
+}
+
+fn pack_ranges(ranges: &[ExpiredRange]) -> Vec<u8> {
+    let mut out = Vec::with_capacity(ranges.len() * 56);
+    for range in ranges {
+        pack_mark(&(range.log, range.class, range.seqs.start), &mut out);
+        put_varint(&mut out, range.seqs.end);
+    }
+    out
+}
+
+fn unpack_range(reader: &mut Reader<'_>) -> Option<ExpiredRange> {
+    let (log, class, start) = unpack_mark(reader)?;
+    Some(ExpiredRange { log, class, seqs: start..reader.varint()? })
 }
 
 fn pack_mark((log, class, blocks): &Mark, out: &mut Vec<u8>) {

@@ -283,6 +283,13 @@ pub enum Op {
         /// Sorted by log, class and seq.
         ranges: Vec<ExpiredRange>,
     },
+    /// States that the author has stored the events of deleted bodies again. No member keeps the originals any more.
+    Recover {
+        /// Sorted by log, class and seq.
+        originals: Vec<ExpiredRange>,
+        /// The blocks of the author among which the copies are.
+        copies: ExpiredRange,
+    },
     /// Records a step towards reaching all events of an erasure request.
     Coverage { request: RequestId, step: CoverageStep },
     /// Records a step concerning the table of the lake that has this id.

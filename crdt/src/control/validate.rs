@@ -12,6 +12,7 @@ use super::document::{check_changes, check_choices};
 use super::erasure::{check_erase, check_erased};
 use super::hold::check_hold;
 use super::placement::{check_assign, check_place};
+use super::recoveries::check_recovery;
 use super::retention::{check_expire, check_retire};
 use super::roles::check_role;
 use super::storage_policy::check_storage;
@@ -64,6 +65,7 @@ pub(super) fn check_op(op: &Op) -> Result<(), ControlError> {
         Op::AllowCompaction => Ok(()),
         Op::Waive { waivers } => check_waivers(waivers),
         Op::Expire { ranges } | Op::AcceptLoss { ranges } | Op::WithdrawLoss { ranges, .. } => check_expire(ranges),
+        Op::Recover { originals, copies } => check_recovery(originals, copies),
         Op::Storage { policy, .. } => check_storage(policy),
         Op::Place { class, rule, .. } => check_place(*class, *rule),
         Op::Assign { class, holders, .. } => check_assign(*class, holders),

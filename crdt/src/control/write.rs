@@ -47,6 +47,8 @@
 //! - `loss.accept`: no member holds the bodies in these ranges of any logs. Fields: `control.ranges`
 //! - `loss.withdraw`: the author holds these bodies after all. Fields: `control.ranges`, `control.accepted_at` (the time
 //!   of the latest acceptance that it knows)
+//! - `retention.recover`: the author has stored the events of these deleted bodies of any logs again, and they have
+//!   expired on all nodes. Fields: `control.ranges`, `control.copies_in` (one range, of a log of the author)
 //! - `compaction.allow`: the author agrees that members prune waived blocks. It has no fields.
 //! - `compaction.waive`: no member needs these blocks. Fields: `control.waivers` (at most 512; see `pruning/waiver.rs`)
 //! - `erasure.search`: every member must add its matching events to `control.request`. Fields: `control.filter` (a
@@ -111,7 +113,7 @@ use super::document::{named, push_changes, push_choices};
 use super::erasure::{self, push_erase, push_erased};
 use super::hold::{push_hold, push_release};
 use super::placement::{place_message, push_assign, push_place};
-use super::retention::{push_ranges, push_retire};
+use super::retention::{push_ranges, push_recovery, push_retire};
 use super::roles::push_role;
 use super::storage_policy::push_storage;
 use super::waivers::push_waivers;
@@ -154,6 +156,7 @@ pub(super) mod kind {
     pub(in crate::control) const COLD_OBJECTS: &str = "archive.list";
     pub(in crate::control) const REPLACE_OBJECTS: &str = "archive.replace";
     pub(in crate::control) const EXPIRE: &str = "retention.expire";
+    pub(in crate::control) const RECOVER: &str = "retention.recover";
     pub(in crate::control) const STORAGE: &str = "member.storage";
     pub(in crate::control) const PLACE: &str = "placement.set";
     pub(in crate::control) const ASSIGN: &str = "placement.assign";
@@ -262,6 +265,7 @@ fn push_op(fields: &mut RecordBuilder, op: &Op) {
             push_ranges(fields, kind::WITHDRAW_LOSS, ranges);
             fields.push("control.accepted_at", Value::Time(*accepted_at));
         }
+        Op::Recover { originals, copies } => push_recovery(fields, originals, copies),
         Op::Storage { version, policy } => push_storage(fields, *version, policy),
         Op::Place { class, version, rule } => push_place(fields, *class, *version, *rule),
         Op::Assign { class, author, version, holders } => push_assign(fields, *class, author, *version, holders),
@@ -328,6 +332,7 @@ pub(super) fn message(op: &Op) -> String {
         Op::AllowCompaction => "this node agrees to the compaction of logs".to_owned(),
         Op::Waive { waivers } => format!("{} runs of expired blocks are no longer needed", waivers.len()),
         Op::AcceptLoss { ranges } => format!("the loss of {} ranges of blocks is accepted", ranges.len()),
+        Op::Recover { originals, .. } => format!("{} ranges of deleted blocks are stored again", originals.len()),
         Op::WithdrawLoss { ranges, .. } => format!("{} ranges of lost blocks are back", ranges.len()),
         Op::Coverage { request, step } => step.message(request),
         Op::Table { table, step } => step.message(table),

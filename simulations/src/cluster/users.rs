@@ -278,6 +278,7 @@ pub(crate) fn name_op(op: &Op) -> String {
         Op::Assign { class, .. } => format!("move {class}"),
         Op::AcceptLoss { .. } => "accept a loss".to_owned(),
         Op::WithdrawLoss { .. } => "withdraw a loss".to_owned(),
+        Op::Recover { .. } => "recover".to_owned(),
         Op::AllowCompaction | Op::Waive { .. } => "compact".to_owned(),
         Op::Storage { .. } => "declare storage".to_owned(),
         Op::Coverage { request, step } => format!("{step:?} for {request:?}"),

@@ -84,6 +84,10 @@ fn sample_operations() -> Vec<Op> {
         Op::Release { id },
         Op::Retire { positions: vec![(log, class, 300)] },
         Op::Expire { ranges: vec![ExpiredRange { log, class, seqs: 4..900 }] },
+        Op::Recover {
+            originals: vec![ExpiredRange { log, class: Class::Logs, seqs: 4..900 }],
+            copies: ExpiredRange { log, class: Class::Logs, seqs: 901..999 },
+        },
         Op::ColdObjects { objects: vec![object] },
         Op::Storage { version: 1, policy },
         Op::Place { class, version: 1, rule: Some(rule) },

@@ -4,9 +4,16 @@ use vigil_backend::Imported;
 use vigil_client::Exit;
 use vigil_model::units::{count_text, events_text};
 
+const ABSENT: &str = "deleted by retention, but missing here too, as events in cold storage or on other members are; \
+    import an earlier backup, another member's, or a copy of their objects";
+const DELETED_AGAIN: &str =
+    "left out, because their recovered copies were deleted too; import a backup that was made after that recovery";
+
 /// An import is incomplete while the cluster lacks events of it that its rules would keep.
 pub(super) fn exit(done: &Imported, recovers: bool) -> Exit {
-    let lacks_events = done.deleted_events > 0 || done.undecided_events > 0;
+    let lacking =
+        [done.deleted_events, done.undecided_events, done.oversize_events, done.absent_events, done.deleted_again];
+    let lacks_events = lacking.iter().any(|events| *events > 0);
     let is_rule_still_wrong = done.expired_events > 0 && done.recovered_events + done.recovered_before == 0;
     let has_failed_to_recover = recovers && (is_rule_still_wrong || done.deleted_metric_blocks > 0);
     if lacks_events || has_failed_to_recover { Exit::Partial } else { Exit::Ok }
@@ -20,16 +27,15 @@ pub(super) fn notes(done: &Imported, recovers: bool) -> Vec<String> {
         (done.events_elsewhere, "left out, because another member still holds them; queries read them there"),
         (done.undecided_events, "left out, because a member that cannot be asked may still hold them; try again later"),
         (done.expired_events, "left out as too old for the retention rules; if those are wrong, correct them first"),
+        (done.oversize_events, "left out, because the `size` in retention has no room for them; raise it first"),
+        (done.absent_events, ABSENT),
+        (done.deleted_again, DELETED_AGAIN),
     ];
     let counted = of_events.iter().filter(|(count, _)| *count > 0);
     let mut notes = Vec::from_iter(counted.map(|(count, fate)| format!("{}: {fate}", events_text(*count))));
     if done.deleted_metric_blocks > 0 {
         let blocks = count_text(done.deleted_metric_blocks);
         notes.push(format!("{blocks} blocks of metrics: deleted by retention; samples cannot be recovered"));
-    }
-    if done.recovered_before > 0 {
-        let advice = "if retention has deleted those copies too, import a backup that was made after that recovery";
-        notes.push(advice.to_owned());
     }
     if recovers && done.recovered_events > 0 {
         let advice =

@@ -36,6 +36,10 @@ const TIME_LIMIT: Duration = Duration::from_secs(7 * 24 * 3_600);
 const AS_NEW: &str =
     "ingest their events as new ones: vigil export --blocks FILE --file events.ndjson, then vigil ingest";
 
+/// The same for a backup.
+const BACKUP_AS_NEW: &str = "restore it to a spare directory, start a node there, and move the events with vigil export \
+    and vigil ingest";
+
 /// Arguments of `vigil import`.
 #[derive(Debug, Args)]
 #[command(
@@ -115,8 +119,9 @@ fn upload(context: &Context, args: &ImportArgs, theirs: ClusterId, archive: impl
     let cluster: ClusterStatus = client.fetch_json("/v1/cluster", &[])?;
     if cluster.cluster != theirs.to_string() {
         let message = format!("the archive comes from cluster {theirs}, the node belongs to {}", cluster.cluster);
+        let remedy = if args.file.is_dir() { BACKUP_AS_NEW } else { AS_NEW };
         return Err(
-            Failure::new(Exit::No, message).hint(format!("signed blocks cannot change their cluster; {AS_NEW}"))
+            Failure::new(Exit::No, message).hint(format!("signed blocks cannot change their cluster; {remedy}"))
         );
     }
     let query = Vec::from_iter(args.recover.then(|| ("recover", "true".to_owned())));

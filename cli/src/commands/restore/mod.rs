@@ -2,6 +2,7 @@
 
 mod erasures;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -52,12 +53,20 @@ pub(crate) fn run(context: &Context, args: &RestoreArgs) -> Result<Exit, Failure
     let key = args.key.as_deref().map(|file| read_key(file).map(|key| (key, file))).transpose()?;
     let key = key.as_ref().map(|(key, file)| (key, *file));
     if let Some((key, file)) = key {
-        let newest = newest_of_key(&backups, key, file)?;
-        backups.truncate(newest + 1);
+        keep_those_of_key(&mut backups, key, file)?;
     }
     let backup = backups.pop().expect("at least one was found");
     let path = &backup.path;
     let manifest = backup.manifest.as_ref().map_err(failure)?;
+    if let Some(earlier) = larger_unrelated(&backups, manifest) {
+        let message = format!(
+            "the newest backup has none of the events of an earlier and larger one: it is of another node, or its \
+             node was started on an empty directory before {}",
+            manifest.made
+        );
+        let hint = format!("name the one to restore: {} or {}", earlier.path.display(), path.display());
+        return Err(Failure::new(Exit::Usage, message).hint(hint));
+    }
     if manifest.identity && args.key.is_some() {
         let failure = Failure::new(Exit::Usage, "the backup has the node's key in it");
         return Err(failure.hint(format!("leave --key out, and name this backup: {}", path.display())));
@@ -92,6 +101,14 @@ pub(crate) fn run(context: &Context, args: &RestoreArgs) -> Result<Exit, Failure
         .hint(hint))
 }
 
+/// Returns the latest backup that has more events than the `newest`, and no log in common with it.
+fn larger_unrelated<'b>(earlier: &'b [Backup], newest: &Manifest) -> Option<&'b Backup> {
+    let logs: BTreeSet<&String> = newest.logs.iter().map(|end| &end.log).collect();
+    let is_unrelated = |other: &Manifest| other.logs.iter().all(|end| !logs.contains(&end.log));
+    let is_found = |other: &Manifest| other.events > newest.events && is_unrelated(other);
+    earlier.iter().rfind(|backup| backup.manifest.as_ref().is_ok_and(is_found))
+}
+
 fn read_key(file: &Path) -> Result<SigningKey, Failure> {
     let unusable = |why: String| Failure::new(Exit::Usage, format!("{}: {why}", file.display()));
     let text = std::fs::read_to_string(file).map_err(|error| unusable(error.to_string()))?;
@@ -99,16 +116,17 @@ fn read_key(file: &Path) -> Result<SigningKey, Failure> {
     Ok(SigningKey::from_bytes(&seed.0))
 }
 
-/// Returns the position of the newest backup of the node with this key. With another node's backup, it would start from
-/// a history that it never had.
-fn newest_of_key(backups: &[Backup], key: &SigningKey, file: &Path) -> Result<usize, Failure> {
+/// Leaves the backups of the node with this key. With another node's backup, it would start from a history that it never
+/// had.
+fn keep_those_of_key(backups: &mut Vec<Backup>, key: &SigningKey, file: &Path) -> Result<(), Failure> {
     let node = NodeId(key.verifying_key().to_bytes()).to_string();
     // An unreadable backup may be this node's, so passing over it could silently restore older data.
-    let is_foreign = |backup: &Backup| backup.manifest.as_ref().is_ok_and(|manifest| manifest.node != node);
-    backups.iter().rposition(|backup| !is_foreign(backup)).ok_or_else(|| {
-        failure(&BackupError::ForeignKey { path: file.to_owned(), node: node.clone() })
-            .hint("`vigil backup list DIR --json` shows the node of each backup")
-    })
+    backups.retain(|backup| !backup.manifest.as_ref().is_ok_and(|manifest| manifest.node != node));
+    if backups.is_empty() {
+        let failure = failure(&BackupError::ForeignKey { path: file.to_owned(), node });
+        return Err(failure.hint("`vigil backup list DIR --json` shows the node of each backup"));
+    }
+    Ok(())
 }
 
 fn print_summary(
@@ -153,7 +171,10 @@ fn print_summary(
     }
     style.note("backups lack the filters that erase late events: if this node took erasures recently, repeat them");
     style.note(match args.erasures {
-        Some(_) => "events erased after the backup are removed at startup, before the node serves requests",
+        Some(_) => {
+            "events erased after the backup are removed at startup, before the node serves requests; answers name the \
+             later events as missing until a member or `vigil import` brings them"
+        }
         None => {
             "events erased after the backup remain until the node has synced with a member; until then its \
              results say so (or restore again with --erasures)"

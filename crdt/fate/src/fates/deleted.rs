@@ -88,9 +88,9 @@ impl Replica<'_> {
                 portions.push(Portion { log, seqs, fate, deleted: Some(deleted) });
             }
         };
-        let (cold, waived, parts) = judge.parts();
+        let (cold, settled, parts) = judge.parts();
         add(cold, Fate::Cold, &[], false);
-        add(waived, Fate::Expired, &[], false);
+        add(settled, Fate::Expired, &[], false);
         for Part { mut seqs, facts } in parts {
             let mut holders = judge.holders(&facts);
             let gone = self.memory.deleted_by_all(log, class, &seqs, &holders);
@@ -123,7 +123,7 @@ impl Replica<'_> {
 }
 
 impl Judge<'_> {
-    /// Returns the seqs that are in cold storage, those that are waived, and the parts of the rest.
+    /// Returns the seqs that are in cold storage, those that no member keeps, and the parts of the rest.
     fn parts(&self) -> (Ranges, Ranges, Vec<Part>) {
         let Judge { replica, log, class, dropped } = *self;
         let Replica { store, control, memory, .. } = replica;
@@ -131,10 +131,11 @@ impl Judge<'_> {
         let cold = ranges::common(&dropped.ranges(), &replica.cold(log, class));
         let rest = ranges::subtract(&dropped.ranges(), &cold);
         // Blocks are waived only once every member's rules have deleted them.
-        let waived = number.map(|number| ranges::common(&rest, &store.pruned(number).waived())).unwrap_or_default();
-        let seqs = ranges::subtract(&rest, &waived);
+        let waived = number.map(|number| store.pruned(number).waived()).unwrap_or_default();
+        let settled = ranges::common(&rest, &ranges::union(&waived, control.recovered(&log, class)));
+        let seqs = ranges::subtract(&rest, &settled);
         if seqs.is_empty() {
-            return (cold, waived, Vec::new());
+            return (cold, settled, Vec::new());
         }
 
         let marked = control.expired(&log, class);
@@ -169,7 +170,7 @@ impl Judge<'_> {
                 *facts = Facts { aged_from: aged.aged_from, is_under_hold, ..*facts }
             });
         }
-        (cold, waived, parts)
+        (cold, settled, parts)
     }
 
     fn is_under_hold(&self, spans: impl IntoIterator<Item = (Timestamp, Timestamp)>) -> bool {

@@ -115,7 +115,10 @@ impl Replica<'_> {
     /// Judges bodies that have never arrived.
     fn fates_of_missing(&self, log: LogId, class: Class, mut seqs: Ranges) -> Vec<Portion> {
         let may_outlast_mark = self.control.may_protect(&self.memory.policy, class);
-        let expired = if may_outlast_mark { Ranges::new() } else { self.control.expired(&log, class) };
+        let expired = match may_outlast_mark {
+            true => self.control.recovered(&log, class).to_vec(),
+            false => self.control.expired(&log, class),
+        };
         let known = [
             (Fate::Cold, self.cold(log, class)),
             (Fate::Expired, expired),

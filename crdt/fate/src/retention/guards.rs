@@ -9,7 +9,7 @@ use std::time::Duration;
 use vigil_crdt::LogStore;
 use vigil_crdt::control::Hold;
 use vigil_metrics::rows::LabelFilter;
-use vigil_model::{BlockRef, Class, ClassSet, LogNumber, Record, Timestamp};
+use vigil_model::{BlockRef, Class, ClassSet, LogNumber, Record, Records, Timestamp};
 use vigil_query::{Permission, TimeRange};
 
 use crate::bodies::BodyInfo;
@@ -192,18 +192,20 @@ impl Guards {
         class: Class,
         body: &BodyInfo,
     ) -> Option<Protection> {
-        let touching: Vec<&Guard> = self.touching(class, body).map(|(guard, _)| guard).collect();
-        let protection = |by: Arc<str>, until| Protection::new(by, until, body.first);
         // Most bodies concern no guard, and are not read.
-        let first = touching.first()?;
-        let records = match store.body(block, class) {
-            Ok(Some((_, records))) => records,
-            Ok(None) => return None,
+        let (first, _) = self.touching(class, body).next()?;
+        match store.body(block, class) {
+            Ok(stored) => self.protect(class, body, &stored?.1),
             Err(error) => {
                 tracing::debug!(seq = block.seq, %class, %error, "keeping an unreadable body that a guard may protect");
-                return Some(protection(format!("{} ({error})", first.name).into(), self.now));
+                Some(Protection::new(format!("{} ({error})", first.name).into(), self.now, body.first))
             }
-        };
+        }
+    }
+
+    /// Returns the protection of a body with these records.
+    pub(crate) fn protect(&self, class: Class, body: &BodyInfo, records: &Records) -> Option<Protection> {
+        let touching: Vec<&Guard> = self.touching(class, body).map(|(guard, _)| guard).collect();
         let protects_until = |guard: &Guard, record: &Record<'_>| {
             let until = guard.covers_until(record.time(), record.time(), body.sealed, self.now);
             until.filter(|_| guard.matches(class, record))
@@ -215,6 +217,6 @@ impl Guards {
         let is_unprotected = |record: &Record<'_>| touching.iter().all(|guard| protects_until(guard, record).is_none());
         let others = records.iter().flatten().filter(is_unprotected).count() as u64;
         let is_by_keep_rule = matches!(guard.span, Span::Younger(_));
-        Some(Protection { others, is_by_keep_rule, ..protection(guard.name.clone(), until) })
+        Some(Protection { others, is_by_keep_rule, ..Protection::new(guard.name.clone(), until, body.first) })
     }
 }

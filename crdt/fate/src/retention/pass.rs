@@ -12,6 +12,7 @@ use vigil_node::{BodyRanges, Node, Outlived, RetireWhy};
 use super::guards::Guards;
 use super::plan::{self, Cutoff, Eviction, GuardCheck, Selection};
 use super::survey::{Amount, LogSurvey, OwnLog, Survey};
+use crate::bodies::{listed, may_list_body};
 use crate::rules::{ClassRule, Rules};
 
 /// What a pass needs to know from the state machine.
@@ -210,11 +211,27 @@ impl<'a> RetentionPass<'a> {
                 due = ranges::union(&due, &ranges::subtract(replaced, own.expired));
             }
             let mut log = survey.open(self.store, self.guards, head, class, own);
-            let expired = plan::expired(&mut log, cutoff, &due, GuardCheck::Full, self.is_stopping);
+            let mut expired = plan::expired(&mut log, cutoff, &due, GuardCheck::Full, self.is_stopping);
+            self.add_recovered(head, class, &mut expired);
             let outlived = self.outlived(&mut log);
             plans.push(LogPlan { log, expired, outlived, oversize: Selection::default(), early: Selection::default() });
         }
         plans
+    }
+
+    /// Adds the bodies that are still here although copies have replaced them. No guard spares those, because an erasure
+    /// of the copies has not reached them.
+    fn add_recovered(&self, head: &LogHead, class: Class, expired: &mut Selection) {
+        let recovered = ranges::clip(self.view.control.recovered(&head.log, class), 0..head.seq + 1);
+        if recovered.is_empty() {
+            return;
+        }
+        let mut left = ranges::subtract(&recovered, &ranges::union(&head.dropped_seqs(class), &expired.seqs));
+        left.retain(|seqs| may_list_body(self.store, head.number, class, std::slice::from_ref(seqs)));
+        for body in left.iter().flat_map(|seqs| listed(self.store, head, class, seqs.clone())) {
+            expired.amount.add(Amount { records: body.records, bytes: body.bytes });
+        }
+        expired.seqs = ranges::union(&expired.seqs, &left);
     }
 
     fn outlived(&self, log: &mut LogSurvey<'_>) -> Vec<Selection> {

@@ -133,6 +133,7 @@ pub(super) fn samples() -> Vec<Op> {
         Op::Place { class: Class::Traces, version: 2, rule: Some(placed(3)) },
         assign(1, 2),
         Op::AcceptLoss { ranges: vec![ExpiredRange { log: log(2, 0), class: Class::Logs, seqs: 4..900 }] },
+        recovery(2, 4..900, 7),
         Op::erase_nothing(request(2), "case 2"),
         coverage(1, CoverageStep::Search(Search { filter: ") encrypted".to_owned(), classes: ClassSet::ALL })),
         coverage(1, CoverageStep::Searched { extent: Some(Extent::Second), removed: Vec::new() }),
@@ -214,6 +215,7 @@ pub(super) fn any_evidence() -> impl Strategy<Value = Op> {
         }),
         1 => (1..3u32, proptest::option::of(2..4u8)).prop_map(|(version, copies)| Op::Place { class: Class::Logs, version, rule: copies.map(placed) }),
         1 => prop_oneof![
+            (0..NODES, 0..3u64, 0..3u64).prop_map(|(n, start, copy)| recovery(n, start + 30..start + 33, copy)),
             (1..3u32, 2..4u8).prop_map(|(version, holder)| assign(version, holder)),
             (any_log(), 0..9u64).prop_map(|(log, start)| {
                 let ranges = vec![ExpiredRange { log, class: Class::Logs, seqs: start..start + 2 }];
@@ -556,4 +558,12 @@ fn a_search_waits_for_the_erasures_that_came_before_its_report() {
 /// Closes the search of request 1.
 fn erase_filter() -> Op {
     Op::Erase { request: closing_request(&request(1)), targets: vec![target(0, 8, &[0])], reason: "done".to_owned() }
+}
+
+/// A recovery of blocks of a member's log, whose copies are in one block of the first log of member 1.
+fn recovery(member: u8, seqs: std::ops::Range<u64>, copy: u64) -> Op {
+    Op::Recover {
+        originals: vec![ExpiredRange { log: log(member, 0), class: Class::Logs, seqs }],
+        copies: ExpiredRange { log: log(1, 0), class: Class::Logs, seqs: copy..copy + 1 },
+    }
 }

@@ -192,7 +192,7 @@ impl FormerRecords {
                     self.expired.entry(*log).or_default().push(0..*blocks);
                 }
             }
-            Op::Expire { ranges } => {
+            Op::Expire { ranges } | Op::Recover { originals: ranges, .. } => {
                 for range in ranges.iter().filter(|range| range.class == class) {
                     self.expired.entry(range.log).or_default().push(range.seqs.clone());
                 }

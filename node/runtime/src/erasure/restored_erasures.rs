@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{ErrorKind, Read};
 
-use tokio::sync::oneshot;
 use vigil_backend::{ArchiveImport, ClusterFailure};
 use vigil_crdt::archive::{ArchiveError, Decoder, Item};
 use vigil_data_dir::ERASURES_FILE;
@@ -14,7 +13,7 @@ use vigil_node::Node;
 use super::service::ErasureSubsystem;
 use crate::base::error::RunError;
 use crate::base::wait::Attempts;
-use crate::base::writing::message::{CoreMessage, send_to_core};
+use crate::base::writing::message::ask_core;
 use crate::crdt::backup::import::Importer;
 
 /// Size of the read buffer.
@@ -102,13 +101,6 @@ fn was_imported<T>(taken: Result<T, ClusterFailure>) -> Result<bool, ClusterFail
 async fn open_erasures_after_import(node: &ErasureSubsystem) -> BTreeMap<RequestId, u64> {
     let last = node.store.last_local_seq();
     Attempts::every(POLL_INTERVAL).until(|| node.buffer.local_seq() >= last).await;
-    let (answer, done) = oneshot::channel();
     // The last block is published in the step that applies its control records, so this runs after that.
-    let inspect = move |machine: &Node| {
-        // The caller is gone if the node is stopping.
-        let _ = answer.send(machine.open_erasures());
-    };
-    send_to_core(&node.core, CoreMessage::Inspect(Box::new(inspect))).await;
-    // A stopping node does not reply.
-    done.await.unwrap_or_default()
+    ask_core(&node.core, Node::open_erasures).await.unwrap_or_default()
 }

@@ -76,6 +76,10 @@ pub(super) fn records(own: LogId, founder: LogId, junior: NodeId) -> Vec<Op> {
         Op::Release { id: HoldId([1; 16]) },
         Op::Retire { positions: vec![(own, Class::Logs, 99)] },
         Op::Expire { ranges: vec![ExpiredRange { log: own, class: Class::Audit, seqs: 1..99 }] },
+        Op::Recover {
+            originals: vec![ExpiredRange { log: founder, class: Class::Logs, seqs: 0..99 }],
+            copies: ExpiredRange { log: own, class: Class::Logs, seqs: 0..1 },
+        },
         Op::Place { class: Class::Logs, version: 9, rule: Some(rule) },
         search(RequestId([2; 16])),
         Op::Coverage { request: SEARCH, step: searched },

@@ -2103,8 +2103,12 @@ export type HostStatus = {
 
 /** `POST /v1/import`. */
 export type Imported = {
+  /** Deleted events that the present rules would keep, but that the archive lacks too. Counted with `recover=true`. */
+  absent_events: number;
   /** Number of blocks in the archive. */
   blocks: number;
+  /** Deleted events that were left out because an earlier import has stored them again, although those copies are gone. */
+  deleted_again: number;
   /** Log events and spans that were not imported because retention has deleted them, although the present rules would keep them. `recover=true` stores them again. */
   deleted_events: number;
   /** Blocks of metrics that retention has deleted, although the present rules would keep them. They cannot be recovered. */
@@ -2119,6 +2123,8 @@ export type Imported = {
   new_blocks: number;
   /** Number of events of all classes in the new blocks. */
   new_events: number;
+  /** Deleted events that were left out because the `size` of their class has no room for them. */
+  oversize_events: number;
   /** Deleted events that were left out because an earlier import has stored them again. */
   recovered_before: number;
   /** Deleted events that this import has stored again. They are new events, unless a member still held them. */

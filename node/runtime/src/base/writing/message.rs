@@ -97,6 +97,17 @@ pub(crate) async fn send_to_core(core: &Sender<CoreMessage>, mut message: CoreMe
     }
 }
 
+/// Runs `read` on the state machine, after all that was sent before. Returns `None` if the node is stopping.
+pub(crate) async fn ask_core<T: Send + 'static>(
+    core: &Sender<CoreMessage>,
+    read: impl FnOnce(&vigil_node::Node) -> T + Send + 'static,
+) -> Option<T> {
+    let (reply, answer) = oneshot::channel();
+    // The request may have been cancelled.
+    send_to_core(core, CoreMessage::Inspect(Box::new(move |node| drop(reply.send(read(node)))))).await;
+    answer.await.ok()
+}
+
 /// Why a membership or access change was rejected.
 #[derive(Clone, Debug)]
 pub(crate) enum Denied {

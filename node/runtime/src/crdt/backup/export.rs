@@ -9,13 +9,14 @@ use futures::{StreamExt, stream};
 use tokio::sync::mpsc;
 use vigil_backend::{Absence, ArchiveSelection, ClusterFailure, FailureKind, Obstacle, Pieces, fail};
 use vigil_crdt::archive::{Encoder, Manifest, Stretch};
+use vigil_crdt::control::{ColdObject, Control};
 use vigil_crdt::headers::{self, held, sealed_before};
 use vigil_crdt::limits::ARCHIVE_LOGS_MAX;
 use vigil_crdt::subtrees::Subtrees;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt::{EncodedBody, Layout, LogHead, LogStore, PrunedHeaders, StoreError, Summary};
 use vigil_model::ranges::{self, Ranges};
-use vigil_model::{BlockRef, Class, ClassSet, ClusterId, LogNumber, NodeId};
+use vigil_model::{BlockRef, Class, ClassSet, ClusterId, LogId, LogNumber, NodeId};
 
 use crate::base::clock;
 use crate::base::follower::LogFollower;
@@ -89,6 +90,8 @@ pub(crate) struct Selection {
     store: Arc<dyn LogStore>,
     manifest: Manifest,
     logs: BTreeMap<LogNumber, SelectedLog>,
+    /// The number of blocks that match too, but that only cold storage has.
+    out_of_reach: u64,
 }
 
 struct SelectedLog {
@@ -115,10 +118,8 @@ impl Selection {
     ) -> Result<Selection, ClusterFailure> {
         let mut logs = Vec::new();
         let mut selected = BTreeMap::new();
-        let named = |head: &LogHead| choice.logs.is_empty() || choice.logs.contains(&head.log);
-        let meant = |head: &LogHead| nodes.is_empty() || nodes.contains(&head.log.node);
         let mut heads = store.log_heads();
-        heads.retain(|head| named(head) && meant(head));
+        heads.retain(|head| has_log(choice, nodes, &head.log));
         heads.sort_by_key(|head| head.log);
         for head in heads {
             let pruned = store.pruned(head.number);
@@ -144,7 +145,21 @@ impl Selection {
             ));
         }
         let manifest = Manifest { cluster, node, made: clock::now(), classes: choice.classes, logs };
-        Ok(Selection { store, manifest, logs: selected })
+        Ok(Selection { store, manifest, logs: selected, out_of_reach: 0 })
+    }
+
+    /// Counts the blocks of objects in cold storage that follow the end of their log here, as after a restore.
+    pub(crate) fn count_cold_blocks(&mut self, control: &Control, choice: &ArchiveSelection, nodes: &[NodeId]) {
+        let is_chosen = |object: &&ColdObject| {
+            let is_too_early = choice.from.is_some_and(|from| object.last < from);
+            let is_too_late = choice.to.is_some_and(|to| object.first >= to);
+            has_log(choice, nodes, &object.log) && choice.classes.has(object.class) && !is_too_early && !is_too_late
+        };
+        for object in control.cold_objects().filter(is_chosen) {
+            let blocks_here = self.store.log_head(&object.log).map_or(0, |head| head.seq + 1);
+            let end = object.until.min(control.bound(&object.log).unwrap_or(u64::MAX));
+            self.out_of_reach += end.saturating_sub(object.from.max(blocks_here));
+        }
     }
 
     /// Streams the archive. An error item ends the stream and leaves the archive without its end marker.
@@ -181,6 +196,7 @@ impl Selection {
                 }
             }
         }
+        encoder.leave_out(self.out_of_reach);
         piece.extend(encoder.end());
         take(piece);
         Ok(())
@@ -216,6 +232,10 @@ impl Selection {
         }
         Ok(frames)
     }
+}
+
+fn has_log(choice: &ArchiveSelection, nodes: &[NodeId], log: &LogId) -> bool {
+    (choice.logs.is_empty() || choice.logs.contains(log)) && (nodes.is_empty() || nodes.contains(&log.node))
 }
 
 /// Returns the blocks of a log that were sealed in the selected time range; `None` if there are none.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::Sender;
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::Semaphore;
 use vigil_backend::{ArchiveImport, Boxed, ClusterFailure, FailureKind, Imported, fail};
 use vigil_crdt::LogStore;
 use vigil_crdt::transfer::BlockFrame;
@@ -16,7 +16,7 @@ use super::recovery::Recovery;
 use crate::base::limits::{IMPORT_BLOCKS_MAX, IMPORT_BYTES_MAX};
 use crate::base::task::{blocking, flat};
 use crate::base::wait;
-use crate::base::writing::message::{CoreMessage, send_to_core};
+use crate::base::writing::message::{CoreMessage, ask_core, send_to_core};
 use crate::base::writing::offers::{Held, offer_of, permits};
 use crate::crdt::cold_storage::Repairs;
 
@@ -184,14 +184,11 @@ impl Importer {
     /// Determines why the first block of a window is not accepted.
     async fn why(&self, at: BlockRefusal) -> Refused {
         let BlockRefusal { log, seq } = at;
-        let (answer, known) = oneshot::channel();
-        let inspect = move |node: &vigil_node::Node| {
+        let known = ask_core(&self.core, move |node| {
             let control = node.control();
             let ends = control.bound(&log).into_iter().chain(control.fork(&log).map(|fork| fork.seq())).min();
-            // The request may have been cancelled.
-            let _ = answer.send((control.log_cluster(&log).is_some(), ends));
-        };
-        send_to_core(&self.core, CoreMessage::Inspect(Box::new(inspect))).await;
+            (control.log_cluster(&log).is_some(), ends)
+        });
         let (is_known, ends) = known.await.unwrap_or((true, None));
         if !is_known {
             let message = format!("log {log} was written by a node that is not a known member of this cluster");

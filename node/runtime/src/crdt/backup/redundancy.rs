@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use tokio::sync::oneshot;
 use vigil_backend::{ClusterFailure, Redundancy};
 use vigil_backup::{Backup, BackupError, Manifest, Stores};
 use vigil_crdt::control::{ColdObject, Profile};
@@ -21,7 +20,7 @@ use vigil_node::Node;
 
 use super::service::BackupService;
 use crate::base::task::{blocking, flat};
-use crate::base::writing::message::{CoreMessage, send_to_core};
+use crate::base::writing::message::ask_core;
 
 /// Why a copy would be lost together with the data.
 const SAME_DISK: &str = "it is on the file system of the data";
@@ -31,12 +30,8 @@ type Copies = BTreeMap<(LogId, Class), Vec<Range<u64>>>;
 
 /// Counts the events by where they have copies.
 pub(crate) async fn report(service: BackupService) -> Result<Redundancy, ClusterFailure> {
-    let (answer, seen) = oneshot::channel();
-    // The request may have been cancelled.
-    let inspect = move |node: &Node| drop(answer.send(held_by_members(node)));
-    send_to_core(&service.core, CoreMessage::Inspect(Box::new(inspect))).await;
     // A stopping node reports no members.
-    let members = seen.await.unwrap_or_default();
+    let members = ask_core(&service.core, held_by_members).await.unwrap_or_default();
     flat(blocking(move || Ok(count(&service, &members))).await)
 }
 

@@ -96,7 +96,7 @@ impl BackupService {
             schedule: foundation.settings.backup.clone(),
         };
         service.serve_members();
-        super::recovery::notes::serve(&service);
+        super::recovery::turns::serve(&service);
         service
     }
 }
@@ -173,8 +173,13 @@ impl BackupBackend for BackupService {
             let store = service.store.clone();
             let cluster = service.identity.home.cluster;
             let node = service.identity.log.node;
-            let chosen = blocking(move || Selection::choose(store, cluster, node, &choice, &nodes)).await;
-            Ok(flat(chosen)?.stream(service.reader.clone()))
+            let control = service.members.snapshot();
+            let chosen = blocking(move || {
+                let mut selection = Selection::choose(store, cluster, node, &choice, &nodes)?;
+                selection.count_cold_blocks(&control, &choice, &nodes);
+                Ok(selection)
+            });
+            Ok(flat(chosen.await)?.stream(service.reader.clone()))
         })
     }
 

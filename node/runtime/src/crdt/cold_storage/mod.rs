@@ -15,6 +15,7 @@ mod error;
 mod frozen;
 mod index;
 mod layout;
+mod left_behind;
 mod legal_holds;
 mod lost;
 mod orphans;
@@ -345,13 +346,17 @@ impl ColdStorage {
             return Err(ColdStorageError::ReadsBackDifferently { name });
         }
         self.write_index(&listed, &opened, &writing)?;
-        let objects = vec![listed];
-        let is_own = listed.log.node == self.members.me();
-        self.change(if is_own { Op::ColdObjects { objects } } else { Op::ReplaceObjects { objects } })?;
+        self.list(vec![listed])?;
         self.tracker.broken.lock().remove(&name);
         self.tracker.uploaded.fetch_add(listed.bytes, Ordering::Relaxed);
         tracing::info!(name, records = listed.records, bytes = listed.bytes, "uploaded bodies to cold storage");
         Ok(())
+    }
+
+    /// Lists sorted objects of this node or of one removed member.
+    fn list(&self, objects: Vec<ColdObject>) -> Result<(), ColdStorageError> {
+        let is_own = objects.iter().all(|object| object.log.node == self.members.me());
+        self.change(if is_own { Op::ColdObjects { objects } } else { Op::ReplaceObjects { objects } })
     }
 
     /// Removes an object that is no longer needed and its index, or an index alone.

@@ -49,8 +49,9 @@ impl ColdStorage {
         owners: &dyn Fn(&NodeId) -> bool,
     ) -> ColdMatches {
         let mut matches = ColdMatches::default();
-        if self.is_on() && !self.knows_list.load(Ordering::Acquire) {
-            let why = "this node has not looked for its objects in cold storage yet; see: vigil archive status";
+        let knows_own_objects = !self.is_on() || self.knows_list.load(Ordering::Acquire);
+        if !knows_own_objects || self.may_have_unknown_objects() {
+            let why = "this node has not looked for unlisted objects in cold storage yet; see: vigil archive status";
             matches.add_unreadable(self.members.me(), why.to_owned());
         }
         for why in classes.iter().filter_map(|class| self.unlisted_frozen_problem(class)) {

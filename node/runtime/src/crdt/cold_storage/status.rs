@@ -16,6 +16,7 @@ use vigil_respond::MemberProblem;
 use super::ColdStorage;
 use super::damaged_objects::Broken;
 use super::frozen::Awaited;
+use super::left_behind::Strays;
 use crate::base::health::Problem;
 use crate::base::task::{blocking, flat};
 
@@ -53,6 +54,7 @@ pub(super) struct ColdStorageTracker {
     /// The objects of each removed member that were not in this node's store at the last pass, sorted as they are
     /// listed.
     pub(super) not_in_store: Mutex<BTreeMap<NodeId, Vec<ColdObject>>>,
+    pub(super) strays: Mutex<Strays>,
     /// Whether the bucket was found to keep old versions.
     pub(super) keeps_versions: AtomicBool,
 }
@@ -102,7 +104,7 @@ impl ColdStorage {
         let is_reported = !self.tracker.failure().is_empty();
         let problem = Some(self.tracker.describe()).filter(|problem| !problem.is_empty() && !is_reported);
         let versions = self.keeps_erased_events().then(|| KEEPS_VERSIONS.to_owned());
-        let warnings = problem.into_iter().chain(versions).chain(self.encryption_warnings());
+        let warnings = problem.into_iter().chain(versions).chain(self.stray_texts()).chain(self.encryption_warnings());
         warnings.map(|warning| format!("archive: {warning}")).collect()
     }
 
@@ -127,6 +129,7 @@ impl ColdStorage {
                 self.members.name(author),
             ));
         }
+        notes.extend(self.stray_texts());
         notes.extend(self.encryption_warnings());
         notes.extend(self.other_recovery_keys());
         notes

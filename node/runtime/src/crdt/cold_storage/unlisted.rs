@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use vigil_cold::InvalidObject;
 use vigil_cold::index;
 use vigil_cold::object::{self, ObjectName, name};
-use vigil_crdt::control::{ColdObject, Op};
+use vigil_crdt::control::ColdObject;
 use vigil_crdt::limits::{COLD_OBJECT_BYTES_MAX, COLD_OBJECTS_PER_RECORD_MAX};
 use vigil_model::Hash;
 
@@ -15,7 +15,7 @@ use super::ColdStorage;
 use super::error::ColdStorageError;
 
 /// Number of objects checked before other writers get the lock.
-const AT_ONCE: usize = 64;
+pub(super) const AT_ONCE: usize = 64;
 
 impl ColdStorage {
     /// Lists the unlisted objects and appends them to `listed`. One that fails verification is left in place and
@@ -55,17 +55,7 @@ impl ColdStorage {
                 }
             }
         }
-        // A record lists only one object for the same blocks: the one with the highest rank.
-        let blocks = |object: &ColdObject| (object.log, object.class, object.from, object.until);
-        sound.sort_by_key(|object| (blocks(object), Reverse(rank(object))));
-        sound.dedup_by_key(|object| blocks(object));
-        for objects in sound.chunks(COLD_OBJECTS_PER_RECORD_MAX) {
-            // Other members need the keys that were found in these objects.
-            self.share_keys()?;
-            self.change(Op::ColdObjects { objects: objects.to_vec() })?;
-            let events: u64 = objects.iter().map(|object| object.records).sum();
-            tracing::info!(objects = objects.len(), events, "listed objects found unlisted in cold storage");
-        }
+        self.list_verified(&mut sound)?;
         // Only now, so that results name these objects as missing until they are listed.
         let mut awaited = self.tracker.awaited.lock();
         for name in settled {
@@ -74,8 +64,23 @@ impl ColdStorage {
         Ok(sound)
     }
 
+    /// Lists verified objects of one member, and leaves those in `objects` that it has listed.
+    pub(super) fn list_verified(&self, objects: &mut Vec<ColdObject>) -> Result<(), ColdStorageError> {
+        // A record lists only one object for the same blocks: the one with the highest rank.
+        objects.sort_by_key(|object| (ObjectName::of(object), Reverse(rank(object))));
+        objects.dedup_by_key(|object| ObjectName::of(object));
+        for objects in objects.chunks(COLD_OBJECTS_PER_RECORD_MAX) {
+            // Other members need the keys that were found in these objects.
+            self.share_keys()?;
+            self.list(objects.to_vec())?;
+            let events: u64 = objects.iter().map(|object| object.records).sum();
+            tracing::info!(objects = objects.len(), events, "listed objects found unlisted in cold storage");
+        }
+        Ok(())
+    }
+
     /// Returns the listing for an object; `None` if it is already listed, obsolete, damaged or foreign.
-    fn unlisted(&self, found: &str) -> Result<Option<ColdObject>, ColdStorageError> {
+    pub(super) fn unlisted(&self, found: &str) -> Result<Option<ColdObject>, ColdStorageError> {
         let control = self.members.snapshot();
         let Some(named) = ObjectName::parse(found) else { return Ok(None) };
         let rival = control.cold_objects_of(&named.log, named.class).find(|object| ObjectName::of(object) == named);

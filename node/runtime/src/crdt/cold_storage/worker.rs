@@ -66,6 +66,8 @@ pub(crate) struct ColdStorageWorker {
     /// Numbers of erased events and of released holds at the last search for such events that exist only in cold
     /// storage.
     erased: (u64, usize),
+    /// The number of requests when the objects of removed members were last looked at.
+    erasure_requests: usize,
     /// The result of the last look for bodies that only cold storage has.
     lost: BTreeSet<(LogId, Class, u64)>,
     lost_check_due: Instant,
@@ -94,6 +96,7 @@ impl BlockingWorker for ColdStorageWorker {
             if let Err(error) = self.voided.list_again(&self.cold_storage, &mut self.adopted) {
                 self.report(error.to_string());
             }
+            self.visit_removed_if_due();
             self.orphans.work(&self.cold_storage);
             self.orphan_check_due = Instant::now() + ORPHAN_CHECK_INTERVAL;
         }
@@ -129,6 +132,7 @@ impl ColdStorageWorker {
             unlisted: Some(Instant::now()),
             adopted: Vec::new(),
             erased: (0, 0),
+            erasure_requests: 0,
             lost: BTreeSet::new(),
             lost_check_due: Instant::now() + LOST_CHECK_INTERVAL,
             orphans: Orphans::default(),
@@ -197,6 +201,7 @@ impl ColdStorageWorker {
         let mut problems = Vec::new();
         problems.extend(self.cold_storage.check_encryption_mark().err());
         problems.extend(self.cold_storage.list_restored(&mut self.adopted).err());
+        problems.extend(self.visit_removed().err());
         problems.extend(self.cold_storage.repair_from_disk().err());
         problems.extend(self.erase_adopted().err());
         problems.extend(self.erase_unheld().err());
@@ -271,6 +276,28 @@ impl ColdStorageWorker {
             self.unlisted = None;
         }
         Ok(())
+    }
+
+    /// A removal does not wait for the next pass. Nor does an erasure: a member that was cut off may still be uploading.
+    fn visit_removed_if_due(&mut self) {
+        let requests = self.cold_storage.members.snapshot().erasures().requests().count();
+        let has_new_request = std::mem::replace(&mut self.erasure_requests, requests) != requests;
+        // A store that fails is tried again by the passes, with their backoff.
+        let is_working = self.cold_storage.tracker.problem.lock().is_empty();
+        if !is_working || !(has_new_request || self.cold_storage.may_have_unknown_objects()) {
+            return;
+        }
+        let adopted = self.adopted.len();
+        let outcome = self.visit_removed();
+        // The pass reports a failure, and applies earlier erasures to what was found.
+        if outcome.is_err() || self.adopted.len() > adopted {
+            self.pass_due = Instant::now();
+        }
+    }
+
+    fn visit_removed(&mut self) -> Result<(), ColdStorageError> {
+        let mut owners = self.cold_storage.removed_members().into_iter();
+        owners.try_for_each(|owner| self.cold_storage.visit_removed(owner, &mut self.adopted))
     }
 
     /// Applies erasures to the objects that were found unlisted.

@@ -20,8 +20,18 @@ const READ_AGAIN_AFTER: Duration = Duration::from_secs(5 * 60);
 
 pub(super) struct ExpiredBodies {
     service: PlacementService,
-    /// When the headers from a seq on were read in vain, and whether no member had deleted any of those bodies.
-    read_in_vain: BTreeMap<(LogId, Class, u64, bool), Instant>,
+    /// When headers were read in vain.
+    read_in_vain: BTreeMap<Look, Instant>,
+}
+
+/// A look at the headers of missing bodies, from a seq on.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Look {
+    log: LogId,
+    class: Class,
+    from: u64,
+    /// Once a member has deleted some of them by a rule, they are worth another look.
+    is_unexplained: bool,
 }
 
 impl ExpiredBodies {
@@ -47,8 +57,8 @@ impl Worker for ExpiredBodies {
                 }
             };
             let Some(first) = unheld.seqs.first() else { continue };
-            // Once a member has deleted them by a rule, they are worth another look.
-            let key = (bodies.log, bodies.class, first.start, unheld.seqs == unheld.unexplained);
+            let is_unexplained = unheld.seqs == unheld.unexplained;
+            let key = Look { log: bodies.log, class: bodies.class, from: first.start, is_unexplained };
             if self.read_in_vain.contains_key(&key) {
                 continue;
             }

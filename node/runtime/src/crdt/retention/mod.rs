@@ -45,9 +45,6 @@ use crate::base::writing::message::CoreMessage;
 use crate::crdt::erased::search_filter;
 use crate::crdt::personal;
 
-/// The field in which an audit event lists the blocks whose events an import has stored again.
-pub(crate) const RECOVERED_SEQS: &str = "archive.seqs";
-
 /// Maximum interval between two passes.
 const INTERVAL_MAX: Duration = Duration::from_secs(15 * 60);
 /// Minimum interval between two passes. Within these limits, the interval is a tenth of the shortest retention age.
@@ -357,8 +354,6 @@ fn guards(rules: &Rules, control: &Control, store: &dyn LogStore, now: Timestamp
     if search_filter::is_any_open(control) {
         guards.protect_audit_field("unfinished erasures", search_filter::FIELDS.ciphertext);
     }
-    // Without these notes, another import would store the same events again, and those erased since.
-    guards.protect_audit_field("recovered events", RECOVERED_SEQS);
     guards
 }
 

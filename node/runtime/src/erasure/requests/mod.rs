@@ -239,7 +239,7 @@ impl Privacy {
     /// Returns all requests whose id starts with `prefix`, oldest first.
     pub(crate) fn erasures(&self, prefix: &str) -> Vec<ErasureStatus> {
         let until = |request: &RequestId| LateFilter::until(&self.notes, request);
-        let unreported = self.remains_on_earlier_releases();
+        let unreported = [self.remains_on_earlier_releases(), self.queries.cold_storage.stray_texts()].concat();
         let remains =
             |control: &Control, request: &RequestId| [self.remains(control, request), unreported.clone()].concat();
         progress::erasures(&self.members, prefix, self.settings.deadline_ms, clock::now(), &until, &remains)

@@ -126,6 +126,7 @@ impl Privacy {
         let control = self.members.snapshot();
         let classes = order.classes.iter().copied().collect();
         tables::exist(&control, classes)
+            || self.queries.cold_storage.may_have_unknown_objects()
             || control.unfinished_erasures().concern(classes)
             || !self.quarantining_members(&control, classes).is_empty()
             || self.has_deleted_within(&control, classes, &time)
@@ -196,8 +197,14 @@ impl Privacy {
         known_since: Timestamp,
         last: Option<Attempt>,
     ) -> Option<Attempt> {
+        // Asked first, so that the control records have the objects that were found.
+        let had_unknown_objects = self.queries.cold_storage.may_have_unknown_objects();
         let control = self.members.snapshot();
         if control.is_searched(request) {
+            // They would have to be searched too.
+            if had_unknown_objects {
+                return last;
+            }
             let has_taken_part = last.is_some();
             if !self.members.is_restricted() && (has_taken_part || self.stands_for_requester(&control, request)) {
                 self.close(request, search).await;

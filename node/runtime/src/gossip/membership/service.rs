@@ -319,6 +319,9 @@ impl Membership {
         // Only now, so that a slow store does not delay the removal of a stolen node.
         let stores = self.cold_storage.remaining_stores(node).await;
         tokio::task::block_in_place(|| self.cold_storage.add_stranded_events(&stores, node, &mut handover));
+        for strays in self.cold_storage.strays_after_removal().await {
+            add_warning(&mut handover, &strays);
+        }
         Ok(self.with_voided_changes(&node, handover))
     }
 

@@ -145,8 +145,10 @@ impl Elsewhere {
     fn gaps_of_this_cluster(&self, time: &TimeRange) -> Vec<Missing> {
         let Queries { retention, store, members, cold_storage, remote, .. } = &*self.queries;
         let Some(inventory) = &self.inventory else {
-            let deleted = retention.gaps.missing(&**store, members, self.class, time);
-            return deleted.into_iter().chain(cold_storage.missing(&self.cold, time)).collect();
+            let mut missing = remote.never_arrived(self.class, time);
+            missing.extend(retention.gaps.missing(&**store, members, self.class, time));
+            missing.extend(cold_storage.missing(&self.cold, time));
+            return missing;
         };
         let mut missing = Vec::from_iter(retention.gaps.lost(&**store, members, self.class, time));
         let lacking = self.lacking(time);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use vigil_backend::Missing;
 use vigil_crdt::{LogExtent, LogStore, StoreError};
 use vigil_fate::{Fate, Fates};
 use vigil_model::{BlockRef, Class, LogId, NodeId};
@@ -114,6 +115,22 @@ impl Remote {
         let objects = control.cold_objects().filter(|it| it.class == class && time.overlaps(it.first, it.last));
         let of_time: Share = objects.map(|object| (object.log, object.from..object.until)).collect();
         Lacking { required: absent.without(&archived), archived: absent.common(&of_time) }
+    }
+
+    /// Names the bodies that have not reached a node which is the only member and asks nobody, as after a restore with
+    /// later control records. In a cluster, the members that they are to come from count as missing instead.
+    pub(crate) fn never_arrived(&self, class: Class, time: &TimeRange) -> Vec<Missing> {
+        let control = self.members.snapshot();
+        if control.active_members().any(|member| *member != self.members.me()) {
+            return Vec::new();
+        }
+        let fates = self.fates(class, time);
+        let unarrived = fates.portions.into_iter().filter(|portion| portion.deleted.is_none());
+        let needed = unarrived.filter(|portion| matches!(portion.fate, Fate::Elsewhere | Fate::AcceptedLoss));
+        let lacking: Share = needed.map(|portion| (portion.log, portion.seqs)).collect();
+        // The logs of a former cluster are reported by themselves.
+        let end = |log: &LogId| control.member(&log.node).map_or(0, |_| control.bound(log).unwrap_or(u64::MAX));
+        self.missing(class, time, &lacking.clipped(|log| 0..end(log)), &BTreeMap::new())
     }
 
     /// Returns those of the blocks whose bodies of a class a member may read.

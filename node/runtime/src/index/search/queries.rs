@@ -229,6 +229,9 @@ impl Queries {
             Some(_) => gaps.lost(&*self.store, &self.members, class, &time),
             None => gaps.missing(&*self.store, &self.members, class, &time),
         });
+        if reach == Reach::Cluster && !asks_members {
+            missing.extend(self.remote.never_arrived(class, &time));
+        }
         if report.is_none_or(|report| report.lacks_archived) {
             missing.extend(self.cold_storage.missing(&cold, &time));
         }

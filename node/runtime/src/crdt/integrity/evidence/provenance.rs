@@ -2,7 +2,6 @@
 
 use data_encoding::HEXLOWER;
 use ed25519_dalek::SIGNATURE_LENGTH;
-use tokio::sync::oneshot;
 use vigil_backend::{ClusterFailure, Provenance, ReplicaState, ReplicaStatus};
 use vigil_crdt::control::Profile;
 use vigil_model::{BlockRef, ClassSet, EventId, NodeId, ranges};
@@ -12,18 +11,12 @@ use super::EvidenceService;
 use super::error::ProofError;
 use super::prover::Prover;
 use crate::base::task::{blocking, flat};
-use crate::base::writing::message::{CoreMessage, send_to_core};
+use crate::base::writing::message::ask_core;
 
 /// `None` if this node lacks the header of the event, or the event no longer exists.
 pub(crate) async fn provenance(evidence: EvidenceService, id: EventId) -> Result<Option<Provenance>, ClusterFailure> {
-    let (reply, answer) = oneshot::channel();
-    send_to_core(
-        &evidence.admin.core,
-        CoreMessage::Inspect(Box::new(move |node| drop(reply.send(peer_states(node, &id))))),
-    )
-    .await;
     // A node that is stopping reports no peers.
-    let peers = answer.await.unwrap_or_default();
+    let peers = ask_core(&evidence.admin.core, move |node| peer_states(node, &id)).await.unwrap_or_default();
     let own = (evidence.members.me(), own_state(&evidence, &id));
     let replica = |(node, state)| ReplicaStatus { name: evidence.members.name(&node), this_node: node == own.0, state };
     let mut replicas: Vec<ReplicaStatus> = std::iter::once(own).chain(peers).map(replica).collect();
