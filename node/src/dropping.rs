@@ -126,7 +126,18 @@ impl Node {
             outlived.map(|it| Outlived { until: it.until.min(delivered), ..it })
         });
         let floor = self.holdings.floor(log, class);
-        everywhere.into_iter().chain(once_delivered).filter(|it| it.until > floor).collect()
+        let all = everywhere.into_iter().chain(once_delivered).chain(self.deleted_for_good(log, class));
+        all.filter(|it| it.until > floor).collect()
+    }
+
+    /// Returns the bodies that all members have deleted, if none fetches anything again. They were delivered and have
+    /// expired, although the ages may have been raised since.
+    fn deleted_for_good(&self, log: &LogId, class: Class) -> Option<Outlived> {
+        let settled = |member: &NodeId| {
+            let has_size_limit = self.control.storage_policy(member).is_some_and(|it| it.size_limited.has(class));
+            if has_size_limit { self.gossip.dropped_below(member, log, class) } else { 0 }
+        };
+        Some(Outlived { until: self.wanting(log, class).map(settled).min()?, age_ms: 0 })
     }
 
     /// Yields the other full members that may want bodies of a log's class. Those that have said nothing yet count.

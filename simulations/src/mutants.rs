@@ -93,6 +93,8 @@ pub enum Mutant {
     IgnoredKeepRules,
     /// A member without rules of its own ignores the authors' marks.
     IgnoredMarks,
+    /// A member never fetches again what an earlier rule has deleted.
+    FinalDeletions,
     /// One body more than cold storage has leaves the disk.
     HastyColdDrop,
     /// A member does not note what it had deleted before it learned of a hold or a keep rule.
@@ -103,7 +105,7 @@ pub enum Mutant {
 
 impl Mutant {
     /// All mutants.
-    pub const ALL: [Mutant; 46] = [
+    pub const ALL: [Mutant; 47] = [
         Mutant::ReportBeforeSync,
         Mutant::NoSync,
         Mutant::AnyBody,
@@ -147,6 +149,7 @@ impl Mutant {
         Mutant::IgnoredHolds,
         Mutant::IgnoredKeepRules,
         Mutant::IgnoredMarks,
+        Mutant::FinalDeletions,
         Mutant::HastyColdDrop,
         Mutant::ForgottenDeletions,
         Mutant::UnaskedMembers,
@@ -176,6 +179,7 @@ impl Mutant {
             Mutant::IgnoredHolds
             | Mutant::IgnoredKeepRules
             | Mutant::IgnoredMarks
+            | Mutant::FinalDeletions
             | Mutant::HastyColdDrop
             | Mutant::ForgottenDeletions
             | Mutant::UnaskedMembers => World::Fate,

@@ -128,7 +128,9 @@ fn the_objects_of_a_removed_member_expire_unless_a_hold_or_a_longer_rule_keeps_t
 fn the_objects_of_a_removed_member_last_as_long_as_the_longest_archive_keep() {
     let store = tempfile::tempdir().expect("a place for tests");
     let without_rule = settings(store.path());
-    let with_keep = |store: &Path, age: &str| settings(store).replace("after:", &format!("keep: {age}, after:"));
+    let with_keep = |store: &Path, age: &str| {
+        settings(store).replace("after:", &format!("keep: {age}, after:")) + "retention: {grace: 0s}"
+    };
     // With a store of its own, it leaves the decision to the lab.
     let store_of_hq = tempfile::tempdir().expect("a place for tests");
     let mut cluster = Cluster::asking_members(&[

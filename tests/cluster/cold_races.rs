@@ -143,3 +143,19 @@ fn a_bucket_that_never_answers_is_a_problem_of_the_node() {
     site.wait("it says so", |site| get(site, "/v1/archive")["problem"] == "the store does not answer");
     assert_eq!(get(site, "/v1/status")["problems"][0]["rule"], "vigil.member.cold_storage");
 }
+
+#[test]
+fn late_events_are_erased_although_they_go_to_cold_storage_while_the_requester_is_off() {
+    let store = tempfile::tempdir().expect("a place for tests");
+    let to = store.path().display();
+    let settings = format!("archive: {{to: 'file://{to}', after: 1s, keep_local: 1s, query: always}}");
+    let mut cluster = Cluster::asking_members(&[("a", &settings), ("b", &settings)]);
+    cluster.sites[0].client().ingest(r#"{"case": "anna"}"#);
+    let erase = ["privacy", "erase", "--where", "case:anna", "--reason", "asked", "--yes", "--wait"];
+    crate::restores::command(&cluster.sites[0], &erase, 0);
+    cluster.sites[1].wait("it has the filter", |b| crate::states::first_erasure(b)["late_until"].is_string());
+    cluster.sites[0].stop();
+    let b = &cluster.sites[1];
+    b.client().ingest(&(vigil_tests::dated_events(0..10, "anna", -86_400) + r#"{"case": "ben"}"#));
+    b.wait_equal([0, 0, 1], |b| [b.records_here("logs"), b.client().count("case:anna"), b.client().count("case:ben")]);
+}

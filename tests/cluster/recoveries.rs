@@ -14,20 +14,30 @@ fn keeping(age: &str) -> String {
 }
 
 #[test]
-fn events_that_an_edge_node_still_has_come_back_to_the_head_office() {
+fn a_corrected_age_fetches_again_what_an_edge_node_still_has() {
     let mut cluster = Cluster::asking_members(&[("office", &keeping("90d")), ("edge", "profile: edge")]);
+    cluster.sites[1].client().ingest(&dated_events(0..7, "older", -50 * DAY_S));
     cluster.sites[1].client().ingest(&dated_events(0..100, "old", -20 * DAY_S));
     let office = &mut cluster.sites[0];
-    office.wait_equal(100, |site| site.records_here("logs"));
-    let backup = back_up(office);
+    office.wait_equal(107, |site| site.records_here("logs"));
     office.restart_with_settings(&keeping("9d"));
     office.wait_equal(0, |site| site.records_here("logs"));
-    office.restart_with_settings(&keeping("90d"));
-    office.wait_equal(100, |site| site.client().count("case:old"));
+    office.restart_with_settings(&keeping("30d"));
+    office.wait_equal([100; 2], |site| [site.records_here("logs"), site.client().count("case:old")]);
+}
 
-    assert_eq!(command(office, &["import", &backup], 6)["deleted_events"], 100);
-    assert_eq!(command(office, &["import", &backup, "--recover"], 0)["recovered_events"], 100);
-    assert_eq!([office.records_here("logs"), office.client().count("case:old")], [100; 2]);
+#[test]
+fn a_member_that_returns_learns_of_a_hold_before_it_deletes() {
+    let mut cluster = Cluster::asking_members(&[("a", ""), ("b", "")]);
+    cluster.sites[0].client().ingest(&dated_events(0..100, "old", -20 * DAY_S));
+    cluster.wait_in_step();
+    cluster.sites[0].stop();
+    let hold = ["privacy", "hold", "place", "case-7", "--where", "case:old", "--reason", "asked"];
+    command(&cluster.sites[1], &hold, 0);
+    cluster.sites[0].write_settings(&keeping("9d"));
+    cluster.sites[0].start();
+    cluster.wait_in_step();
+    assert_eq!(cluster.sites[0].records_here("logs"), 100);
 }
 
 #[test]

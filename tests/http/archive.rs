@@ -137,6 +137,12 @@ fn events_that_expire_in_cold_storage_are_gone() {
     assert_eq!(node.stop().code, Some(0));
 
     let node = start(&dir, &settings("2d"));
+    let retention = || node.client().get("/v1/privacy/retention", &[]).expect("reachable").json();
+    eventually("the new age waits", || retention()["problem"].to_string().contains("delete nothing before"));
+    assert_eq!((&retention()["archive_keep_s"], archived(&node.client()).0), (&172_800.into(), 5_000));
+    assert_eq!(node.stop().code, Some(0));
+
+    let node = start(&dir, &(settings("2d") + "retention: {grace: 0s}"));
     eventually("the objects go", || objects(&outside).is_empty());
     eventually("expired events do not count as missing", || archived(&node.client()).1["complete"] == true);
     assert_eq!(archived(&node.client()).0, 0);

@@ -258,14 +258,13 @@ pub struct Imported {
     /// keep them. `recover=true` stores them again.
     #[serde(default)]
     pub deleted_events: u64,
-    /// Deleted events that this import has stored again. They are new events, unless a member still held them.
+    /// Deleted events that this import has stored again, as new events.
     #[serde(default)]
     pub recovered_events: u64,
     /// Deleted events that were left out because an earlier import has stored them again.
     #[serde(default)]
     pub recovered_before: u64,
-    /// Deleted events that were left out because another member still holds them, and this node does not keep copies of
-    /// them.
+    /// Deleted events that were left out because another member still holds them.
     #[serde(default)]
     pub events_elsewhere: u64,
     /// Deleted events that were left out because a member that cannot be asked may still hold them.
@@ -280,7 +279,7 @@ pub struct Imported {
     /// Deleted events that the present rules would keep, but that the archive lacks too. Counted with `recover=true`.
     #[serde(default)]
     pub absent_events: u64,
-    /// Deleted events that were left out because an earlier import has stored them again, although those copies are gone.
+    /// Deleted events that were left out because an earlier import has stored them again, although no member sends the copies.
     #[serde(default)]
     pub deleted_again: u64,
     /// Blocks of metrics that retention has deleted, although the present rules would keep them. They cannot be recovered.

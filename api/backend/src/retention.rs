@@ -101,6 +101,9 @@ pub struct RetentionStatus {
     /// The rule for downsampling metrics, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub downsample: Option<DownsampleStatus>,
+    /// `archive.keep` in seconds, if it is set: the age at which events in cold storage are deleted on all members.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub archive_keep_s: Option<u64>,
     /// Retention status of each class.
     pub classes: Vec<ClassRetention>,
     /// Rules that keep some events longer.

@@ -24,6 +24,7 @@ mod memory;
 mod numberings;
 pub mod policy;
 pub mod recovery;
+pub mod reopening;
 mod retention;
 pub mod rules;
 mod stretches;

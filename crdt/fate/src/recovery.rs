@@ -59,6 +59,16 @@ pub struct Deletions {
     pub recovered: u64,
     /// They were recovered, and their copies were deleted too. Which of those had been erased is no longer known.
     pub deleted_again: u64,
+    /// The blocks with copies that only other members can have, each with the events of its original.
+    pub copies_elsewhere: Vec<((LogId, u64), u64)>,
+}
+
+/// What has become of the copy of a recovered body.
+enum CopyPlace {
+    /// It is on this node or in cold storage.
+    Kept,
+    NotHere(u64),
+    Gone,
 }
 
 /// The latest blocks of each log that had no body of a class. An import keeps it from one window to the next.
@@ -125,14 +135,19 @@ impl ImportView<'_> {
     }
 
     fn add(&self, deleted: DeletedBody, info: &BodyInfo, deletions: &mut Deletions) {
-        let count = match self.control.copies_of(&deleted.log, deleted.digest.class, deleted.seq) {
-            _ if !self.would_keep(&deleted, info) => &mut deletions.too_old,
-            Some(copies) if self.has_lost_copy(&deleted, info, &copies) => &mut deletions.deleted_again,
-            Some(_) => &mut deletions.recovered,
-            None => return deletions.bodies.push(deleted),
+        let events = if deleted.body.is_some() { deleted.events } else { 0 };
+        if !self.would_keep(&deleted, info) {
+            deletions.too_old += events;
+            return;
+        }
+        let Some(copies) = self.control.copies_of(&deleted.log, deleted.digest.class, deleted.seq) else {
+            deletions.bodies.push(deleted);
+            return;
         };
-        if deleted.body.is_some() {
-            *count += deleted.events;
+        match self.find_copy(&deleted, info, &copies) {
+            CopyPlace::Kept => deletions.recovered += events,
+            CopyPlace::NotHere(seq) => deletions.copies_elsewhere.push(((copies.log, seq), events)),
+            CopyPlace::Gone => deletions.deleted_again += events,
         }
     }
 
@@ -170,27 +185,29 @@ impl ImportView<'_> {
         ranges::union(&self.control.expired(&head.log, class), &self.store.pruned(head.number).waived())
     }
 
-    /// Whether the copy of a body is gone, and has not been recovered in its turn. No record says which of the blocks has
-    /// it, so it counts as there while a block with its times is.
-    fn has_lost_copy(&self, original: &DeletedBody, info: &BodyInfo, copies: &ExpiredRange) -> bool {
+    /// No record says which of the blocks has the copy of a body, so any with its times counts.
+    fn find_copy(&self, original: &DeletedBody, info: &BodyInfo, copies: &ExpiredRange) -> CopyPlace {
         let &ExpiredRange { log, class, ref seqs } = copies;
-        let Some(head) = self.store.log_head(&log) else { return false };
-        let mut gone = ranges::union(&self.expired_everywhere(&head, class), self.control.lost(&log, class));
-        // In a cluster, only the marks say that no other member has them.
-        if self.control.active_members().count() == 1 {
-            gone = ranges::union(&gone, &self.gone(&log, class).deleted);
+        let Some(head) = self.store.log_head(&log).filter(|_| original.events > 0) else { return CopyPlace::Kept };
+        // A copy that was deleted may have been recovered in its turn.
+        let preserved = ranges::union(self.control.recovered(&log, class), &self.control.archived(&log, class));
+        let expired = ranges::subtract(&self.expired_everywhere(&head, class), self.control.recovered(&log, class));
+        let absent = ranges::union(&ranges::subtract(&head.absent_seqs(class), &preserved), &expired);
+        if !ranges::touches(&absent, seqs) {
+            return CopyPlace::Kept;
         }
-        let gone = ranges::subtract(&ranges::clip(&gone, seqs.clone()), self.control.recovered(&log, class));
-        if gone.is_empty() || original.events == 0 {
-            return false;
-        }
-        let may_be_copy = |copy: BodyInfo| match original.events == info.records {
+        let may_be_copy = |copy: &BodyInfo| match original.events == info.records {
             true => copy.first <= info.first && info.last <= copy.last && copy.records >= info.records,
             false => copy.first <= info.last && info.first <= copy.last,
         };
-        let left = ranges::subtract(std::slice::from_ref(seqs), &gone);
-        let arrived = ranges::clip(&left, 0..head.seq + 1).into_iter().flatten();
-        !arrived.filter_map(|seq| BodyInfo::read(self.store, &head, class, seq)).any(may_be_copy)
+        let unexpired = ranges::clip(&ranges::subtract(std::slice::from_ref(seqs), &expired), 0..head.seq + 1);
+        let bodies = unexpired.into_iter().flatten().filter_map(|seq| BodyInfo::read(self.store, &head, class, seq));
+        let is_stored = |copy: &BodyInfo| ranges::containing(&absent, copy.seq).is_none();
+        match bodies.filter(may_be_copy).max_by_key(is_stored) {
+            Some(copy) if is_stored(&copy) => CopyPlace::Kept,
+            Some(copy) => CopyPlace::NotHere(copy.seq),
+            None => CopyPlace::Gone,
+        }
     }
 
     /// Whether a header is the one that this node has, or is signed by its author if this node has pruned it.

@@ -1,4 +1,4 @@
-//! Fetches bodies again that this node dropped early and now has to keep.
+//! Fetches bodies again that this node has dropped and now has to keep.
 //!
 //! The store turns them into missing bodies, which replication then backfills like any others. That never overlaps with
 //! a retirement, so that the replies describe the store in the order in which it changed.
@@ -37,7 +37,7 @@ impl Node {
         is_unlimited && is_of_member && log.node != me && self.gossip.fetches(&log.node).has(class)
     }
 
-    /// Reopens the first of these early dropped bodies that are wanted. The shell proposes the others again.
+    /// Reopens the first of these dropped bodies that are wanted. The shell proposes the others again.
     pub(crate) fn reopen(&mut self, dropped: Vec<BodyRanges>, effects: &mut Effects) {
         // Until they are indexed, queries read deleted bodies from memory, and would find them twice.
         let is_indexed = self.lag.local_seq() >= self.reopening.deleted_at;

@@ -118,10 +118,14 @@ impl World {
         self.target.kill();
         self.let_clients_work();
         let before = archived_events(self.first());
+        // An object would still count an expired event that was uploaded before retention deleted it.
+        let paused = self.clients.pause_writes();
+        self.check_whole();
         // An object that is not full waits a quarter longer.
         self.advance_clocks(COLD_AFTER * 3 / 2);
         self.first().wait("events are uploaded", |site| archived_events(site) > before);
-        self.check_healed();
+        self.check_whole();
+        drop(paused);
         self.target.start();
     }
 

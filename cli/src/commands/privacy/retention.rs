@@ -106,6 +106,12 @@ fn notes(status: &RetentionStatus) -> Vec<String> {
         let [after, interval] = [rule.after_s, rule.interval_s].map(|seconds| span_round(Duration::from_secs(seconds)));
         format!("metrics: raw samples stay for {after}, then one for every {interval}")
     }));
+    notes.extend(status.archive_keep_s.map(|keep| {
+        format!(
+            "archive.keep: events in cold storage are deleted everywhere after {}",
+            span_round(Duration::from_secs(keep))
+        )
+    }));
     notes.extend(status.free_disk.as_ref().map(|least| format!("free_disk: {least} of the disk stay free")));
     let warnings = [&status.made_room, &status.problem].into_iter().filter(|warning| !warning.is_empty());
     notes.extend(warnings.map(|warning| format!("warning: {warning}")));

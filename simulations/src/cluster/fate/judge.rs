@@ -148,11 +148,19 @@ impl Cluster<'_> {
                 RetireWhy::FreeDisk => rules.free_disk.is_some(),
                 _ if rules.classes.get(&it.class).is_some_and(|rule| rule.size.is_some()) => true,
                 // An edge node gives up what has expired where it would go.
-                _ => is_own && control.full_members().any(|member| body.is_past_age_of(member, control, now)),
+                _ => is_own && control.full_members().any(|member| self.has_outlived(process, member, body)),
             };
             ensure(is_due || !(is_stored || gets_mark), "no body goes before its time", what)?;
         }
         Ok(())
+    }
+
+    /// Whether a member's age has expired a body, or the member has deleted it and fetches nothing again.
+    fn has_outlived(&self, process: &Process, member: &NodeId, body: &Body) -> bool {
+        let control = process.node.control();
+        let has_size_limit = control.storage_policy(member).is_some_and(|it| it.size_limited.has(body.class));
+        let has_deleted = body.seq < process.node.gossip().dropped_below(member, &body.log, body.class);
+        (has_size_limit && has_deleted) || body.is_past_age_of(member, control, self.retention_time(process.who.site))
     }
 
     /// Checks the bodies that are to leave a disk for cold storage.
@@ -272,6 +280,7 @@ impl Cluster<'_> {
             for (process, portions) in members.iter().zip(&fates) {
                 let checked = self
                     .check_all_due_are_gone(process, class)
+                    .and_then(|()| self.check_holds_what_it_keeps(process, class, &members))
                     .and_then(|()| self.check_awaits_nothing_expired(process, class, portions, &members))
                     .and_then(|()| self.check_incomplete_with_reason(process, class, portions, (&members, &fates)));
                 if let Err(violation) = checked {
@@ -296,6 +305,27 @@ impl Cluster<'_> {
                 let is_protected = body.is_held(&process.holds(), &[]) || body.is_kept(rules, now, &[]);
                 let stays = is_due && !is_protected && body.is_stored_on(process);
                 ensure(!stays, "every body goes that may", || self.describe(process, body))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that a member without limits has fetched again what its rules would keep, if another member has it.
+    fn check_holds_what_it_keeps(&self, process: &Process, class: Class, members: &[&Process]) -> CheckResult {
+        let control = process.node.control();
+        let now = self.retention_time(process.who.site);
+        let age = age_of(&self.upkeep(process.who.site).rules, class);
+        let is_wanted = |log: &LogId| class == Class::Logs && process.node.wants_back(log, class);
+        for head in process.store.log_heads().iter().filter(|head| is_wanted(&head.log)) {
+            let deleted = ranges::subtract(&head.dropped_seqs(class), &control.archived(&head.log, class));
+            let counted = ranges::clip(&deleted, 0..control.bound(&head.log).unwrap_or(u64::MAX));
+            for body in self.promises.sealed.within(head.log, class, &counted) {
+                let has_expired = body.is_older_than(age, now) || body.is_marked(control);
+                let is_live = !has_expired && !body.is_past_age_of(&head.log.node, control, now);
+                let is_available = members.iter().any(|member| body.is_stored_on(member));
+                ensure(!(is_live && is_available), "a longer rule fetches bodies again", || {
+                    self.describe(process, body)
+                })?;
             }
         }
         Ok(())

@@ -7,6 +7,7 @@ use std::time::Duration;
 use vigil_crdt::control::{ColdObject, Hold, Op, StoragePolicy};
 use vigil_crdt::memory::{MemoryDisk, MemoryStore};
 use vigil_crdt::{LogHead, LogStore};
+use vigil_fate::reopening::{Reopening, available};
 use vigil_fate::rules::Rules;
 use vigil_fate::{
     BodyInfo, ClusterView, ColdView, Floors, Guards, HandoverChoice, Holding, LegalHolds, Lifetimes, Replica,
@@ -58,6 +59,7 @@ impl Cluster<'_> {
         self.retention_pass(who)?;
         self.ask_members(who)?;
         self.tend_cold_storage(who)?;
+        self.chosen_reopenings(who).into_iter().try_for_each(|input| self.feed(who, input))?;
         let saved = self.alive(who).memory.unchecked().clone();
         self.sites[site].upkeep.iter_mut().for_each(|upkeep| upkeep.saved.clone_from(&saved));
         self.check_nothing_live_is_expired(who)?;
@@ -232,6 +234,18 @@ impl Cluster<'_> {
             self.leave_to_cold_storage(who, bodies)?;
         }
         Ok(())
+    }
+
+    /// Returns the inputs that make a process fetch deleted bodies again.
+    fn chosen_reopenings(&self, who: ProcessId) -> Vec<Input> {
+        let process = self.running(who);
+        let rules = &self.upkeep(who.site).rules;
+        let now = self.retention_time(who.site);
+        let reopening = Reopening { store: &process.store, control: process.node.control(), rules, now };
+        let candidates = if self.has(Mutant::FinalDeletions) { Vec::new() } else { reopening.candidates() };
+        let available = available(&process.node, candidates);
+        let confirm = |bodies: &BodyRanges| Input::Gossip(vigil_gossip::Event::Confirm { log: bodies.log });
+        available.iter().map(confirm).chain([Input::Reopen(reopening.choose(&available))]).collect()
     }
 
     /// Returns the bodies that a process should hand over.

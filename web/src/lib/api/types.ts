@@ -2107,13 +2107,13 @@ export type Imported = {
   absent_events: number;
   /** Number of blocks in the archive. */
   blocks: number;
-  /** Deleted events that were left out because an earlier import has stored them again, although those copies are gone. */
+  /** Deleted events that were left out because an earlier import has stored them again, although no member sends the copies. */
   deleted_again: number;
   /** Log events and spans that were not imported because retention has deleted them, although the present rules would keep them. `recover=true` stores them again. */
   deleted_events: number;
   /** Blocks of metrics that retention has deleted, although the present rules would keep them. They cannot be recovered. */
   deleted_metric_blocks: number;
-  /** Deleted events that were left out because another member still holds them, and this node does not keep copies of them. */
+  /** Deleted events that were left out because another member still holds them. */
   events_elsewhere: number;
   /** Deleted events that were left out because they are too old for the present rules too. */
   expired_events: number;
@@ -2127,7 +2127,7 @@ export type Imported = {
   oversize_events: number;
   /** Deleted events that were left out because an earlier import has stored them again. */
   recovered_before: number;
-  /** Deleted events that this import has stored again. They are new events, unless a member still held them. */
+  /** Deleted events that this import has stored again, as new events. */
   recovered_events: number;
   /** Number of damaged or missing cold storage objects that were rewritten from the imported events. */
   repaired_objects: number;
@@ -3654,6 +3654,8 @@ export type RestrictedStatus = {
 
 /** `GET /v1/privacy/retention` */
 export type Retention = {
+  /** `archive.keep` in seconds, if it is set: the age at which events in cold storage are deleted on all members. */
+  archive_keep_s?: number | null;
   /** Retention status of each class. */
   classes: ClassRetention[];
   /** The rule for downsampling metrics, if there is one. */

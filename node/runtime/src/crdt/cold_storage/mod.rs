@@ -34,7 +34,7 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use crossbeam_channel::Sender;
@@ -111,6 +111,8 @@ pub(crate) struct ColdStorage {
     /// Whether the search for unlisted objects has run. Until then, a member may list an object that looks unlisted
     /// here.
     knows_list: AtomicBool,
+    /// See [`ColdStorage::keep_on_disk_after`].
+    searched_up_to: AtomicU64,
     column_readers: Mutex<ColumnReaders>,
     cache: Mutex<Cache>,
     indexes: IndexCache,
@@ -151,6 +153,7 @@ impl ColdStorage {
             objects: Mutex::default(),
             busy: Mutex::new(packer),
             knows_list: AtomicBool::new(false),
+            searched_up_to: AtomicU64::new(u64::MAX),
             cache: Mutex::default(),
             indexes: IndexCache::default(),
             index_forms: quick_cache::sync::Cache::new(COLD_INDEX_FORMS_MAX),
@@ -165,6 +168,12 @@ impl ColdStorage {
     /// Returns whether cold storage is configured.
     pub(crate) fn is_on(&self) -> bool {
         !self.settings.location.to.is_empty()
+    }
+
+    /// Keeps the blocks that arrived after a local sequence number on the disk, because the filters for late events have
+    /// yet to search them, and do not search cold storage.
+    pub(crate) fn keep_on_disk_after(&self, local_seq: u64) {
+        self.searched_up_to.store(local_seq, Ordering::Release);
     }
 
     /// Returns whether queries read cold storage without asking for it (`archive.query: always`).

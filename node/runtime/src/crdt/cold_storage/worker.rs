@@ -10,7 +10,7 @@ use vigil_crdt::LogHead;
 use vigil_crdt::control::{ColdObject, Control, Op};
 use vigil_data_dir::COLD_CLOCK_FILE;
 use vigil_fate::ColdView;
-use vigil_model::{Backoff, Class, LogId, NodeId, Timestamp, ranges};
+use vigil_model::{Backoff, BlockRef, Class, LogId, NodeId, Timestamp, ranges};
 use vigil_node::{BodyRanges, RetireWhy};
 
 use super::ColdStorage;
@@ -370,7 +370,7 @@ impl ColdStorageWorker {
         let Some(due) = view.local_drop(head, class, before) else { return Ok(()) };
         let mut until = 0;
         let mut all_sound = true;
-        let checked = due.objects.iter().try_for_each(|object| {
+        let checked = due.objects.iter().take_while(|object| self.is_searched(head, object)).try_for_each(|object| {
             // Other nodes may use their own object stores.
             let is_ours = head.log.node == self.me;
             if !all_sound && !is_ours {
@@ -391,6 +391,13 @@ impl ColdStorageWorker {
             self.retire(head.log, class, until);
         }
         checked
+    }
+
+    fn is_searched(&self, head: &LogHead, object: &ColdObject) -> bool {
+        let searched_up_to = self.cold_storage.searched_up_to.load(Ordering::Acquire);
+        let arrived = self.cold_storage.store.header_local_seq(BlockRef { log: head.number, seq: object.until - 1 });
+        // A header that is gone or damaged counts as an old one.
+        !arrived.is_ok_and(|arrived| arrived.is_some_and(|arrived| arrived > searched_up_to))
     }
 
     fn retire(&self, log: LogId, class: Class, until: u64) {

@@ -19,9 +19,11 @@ use parking_lot::Mutex;
 use vigil_backend::{
     Boxed, ClusterFailure, FailureKind, LossReport, LossRequest, Metrics, PlacementBackend, PlacementStatus, fail,
 };
+use vigil_crdt::LogStore;
 use vigil_crdt::control::PlacementRule;
-use vigil_crdt::{Dropped, LogStore};
+use vigil_fate::reopening::{Reopening, available};
 use vigil_fate::{HandoverChoice, Replica};
+use vigil_gossip::Event;
 use vigil_model::{Class, ClassSet};
 use vigil_node::{BodyRanges, Node};
 use vigil_respond::MemberProblem;
@@ -94,17 +96,12 @@ impl PlacementService {
 
     /// Proposes what should come back and what should go. Returns when to do so again.
     fn run_pass(&self) -> Next {
-        let dropped = self.store.dropped();
         let has_rules = self.members.snapshot().placement_rules().next().is_some();
-        if dropped.is_empty() && !has_rules && !self.limits_peers {
+        if self.store.dropped().is_empty() && !has_rules && !self.limits_peers {
             return Next::OnChange;
         }
-        let early = |(number, class, dropped): (_, Class, Dropped)| {
-            let bodies = BodyRanges { log: self.store.log_id(number)?, class, seqs: dropped.early() };
-            (!bodies.seqs.is_empty()).then_some(bodies)
-        };
         if !self.is_close_to_free_disk() {
-            self.send(CoreMessage::Reopen(dropped.into_iter().filter_map(early).collect()));
+            self.reopen();
         }
 
         let Some((surplus, excess)) = self.inspect(|node| (node.surplus(), node.excess_bytes())) else {
@@ -117,6 +114,20 @@ impl PlacementService {
         }
         self.send(CoreMessage::HandOver(chosen));
         Next::After(if excess > 0 { URGENT_PASS_EVERY } else { PASS_EVERY })
+    }
+
+    fn reopen(&self) {
+        let control = self.members.snapshot();
+        let rules = self.retention.rules();
+        let reopening = Reopening { store: &*self.store, control: &control, rules: &rules, now: clock::now() };
+        let mut bodies = reopening.candidates();
+        if !bodies.is_empty() {
+            bodies = self.inspect(|node| available(node, bodies)).unwrap_or_default();
+        }
+        for bodies in &bodies {
+            self.send(CoreMessage::Gossip(Box::new(Event::Confirm { log: bodies.log })));
+        }
+        self.send(CoreMessage::Reopen(reopening.choose(&bodies)));
     }
 
     /// Reports a problem while events that this node wrote or keeps have too few copies.

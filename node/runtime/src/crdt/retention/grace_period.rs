@@ -1,9 +1,30 @@
 //! Tracks when the retention rules last changed. New rules have a grace period, so that a mistake can be undone.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use vigil_fate::rules::Rules;
 use vigil_model::{Hash, Timestamp};
+
+/// Why the rules delete nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Pause {
+    DryRun,
+    Until(Timestamp),
+}
+
+impl std::fmt::Display for Pause {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Pause::DryRun => f.write_str("retention.dry_run is on: nothing is retired by the rules"),
+            Pause::Until(until) => write!(
+                f,
+                "the retention rules are new, so they delete nothing before {until} (retention.grace); `vigil privacy \
+                 retention show` lists what will be deleted"
+            ),
+        }
+    }
+}
 
 /// The most recently seen rules, persisted across restarts.
 pub(super) struct GracePeriod {
@@ -20,22 +41,18 @@ impl GracePeriod {
         GracePeriod { file, seen }
     }
 
-    /// Returns why these rules are not applied yet; `None` if they are.
-    pub(super) fn why_paused(&mut self, rules: &Rules, now: Timestamp) -> Option<String> {
-        if rules.is_empty() {
+    /// Returns why these rules and `archive.keep` are not applied yet; `None` if they are.
+    pub(super) fn pause(&mut self, rules: &Rules, archive_keep: Option<Duration>, now: Timestamp) -> Option<Pause> {
+        if rules.is_empty() && archive_keep.is_none() {
             self.forget();
             return None;
         }
         if rules.dry_run {
-            return Some("retention.dry_run is on: nothing is retired by the rules".to_owned());
+            return Some(Pause::DryRun);
         }
-        let until = self.since(rules, now).plus_millis(i64::try_from(rules.grace().as_millis()).unwrap_or(i64::MAX));
-        (until > now).then(|| {
-            format!(
-                "the retention rules are new, so they delete nothing before {until} (retention.grace); `vigil \
-                 privacy retention show` lists what will be deleted"
-            )
-        })
+        let archive_keep = archive_keep.map(|keep| format!(" archive.keep {keep:?}")).unwrap_or_default();
+        let until = self.since(&format!("{rules:?}{archive_keep}"), now).plus(rules.grace());
+        (until > now).then_some(Pause::Until(until))
     }
 
     /// Records that there are no rules. The next rules count as new, even if they were in effect before.
@@ -48,8 +65,8 @@ impl GracePeriod {
     }
 
     /// Returns when these rules were first seen.
-    fn since(&mut self, rules: &Rules, now: Timestamp) -> Timestamp {
-        let hash = Hash::of("vigil retention rules v1", format!("{rules:?}").as_bytes()).to_string();
+    fn since(&mut self, rules: &str, now: Timestamp) -> Timestamp {
+        let hash = Hash::of("vigil retention rules v1", rules.as_bytes()).to_string();
         // A time in the future comes from a wrong clock.
         if let Some((_, since)) = self.seen.as_ref().filter(|(seen, since)| *seen == hash && *since <= now) {
             return *since;
@@ -64,8 +81,6 @@ impl GracePeriod {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use vigil_model::Class;
 
     use super::*;
@@ -82,14 +97,19 @@ mod tests {
         let open = || GracePeriod::open(dir.path().join("rules"));
         let at = |minutes: i64| Timestamp(0).plus_millis(minutes * 60_000);
         let mut grace = open();
-        assert_eq!(grace.why_paused(&Rules::default(), at(0)), None, "there is nothing to wait for");
-        assert!(grace.why_paused(&rules(30), at(0)).is_some_and(|why| why.contains("1970-01-01T01:00:00Z")));
-        assert!(open().why_paused(&rules(30), at(59)).is_some());
-        assert_eq!(open().why_paused(&rules(30), at(60)), None);
-        assert_eq!(grace.why_paused(&Rules::default(), at(60)), None);
-        assert!(open().why_paused(&rules(30), at(60)).is_some(), "it was removed and added again");
-        assert!(grace.why_paused(&rules(1), at(61)).is_some(), "it was shortened");
-        assert_eq!(grace.why_paused(&Rules { grace: Some(Duration::ZERO), ..rules(1) }, at(62)), None);
-        assert!(grace.why_paused(&Rules { dry_run: true, ..rules(30) }, at(9_000)).is_some());
+        assert_eq!(grace.pause(&Rules::default(), None, at(0)), None, "there is nothing to wait for");
+        assert_eq!(grace.pause(&rules(30), None, at(0)), Some(Pause::Until(at(60))));
+        assert!(open().pause(&rules(30), None, at(59)).is_some());
+        assert_eq!(open().pause(&rules(30), None, at(60)), None);
+        assert_eq!(grace.pause(&Rules::default(), None, at(60)), None);
+        assert!(open().pause(&rules(30), None, at(60)).is_some(), "it was removed and added again");
+        assert!(grace.pause(&rules(1), None, at(61)).is_some(), "it was shortened");
+        assert_eq!(grace.pause(&Rules { grace: Some(Duration::ZERO), ..rules(1) }, None, at(62)), None);
+        assert!(grace.pause(&Rules { dry_run: true, ..rules(30) }, None, at(9_000)).is_some());
+
+        let mut keeping =
+            |days, minutes| grace.pause(&Rules::default(), rules(days).classes[&Class::Logs].age, at(minutes));
+        assert_eq!([keeping(365, 100).is_some(), keeping(365, 160).is_some()], [true, false]);
+        assert!(keeping(36, 161).is_some(), "archive.keep was shortened");
     }
 }

@@ -31,7 +31,7 @@ use vigil_node::{BodyRanges, Node, RetireWhy};
 use vigil_respond::MemberProblem;
 
 pub(crate) use self::clock_guard::{ClockGuard, ClockJump};
-use self::grace_period::GracePeriod;
+use self::grace_period::{GracePeriod, Pause};
 use self::stalls::{Stall, Stalls};
 pub(crate) use self::status::RetentionTracker;
 use crate::base::clock;
@@ -40,6 +40,7 @@ use crate::base::cluster::members::Members;
 use crate::base::headers::sealed;
 use crate::base::shared::Shared;
 use crate::base::subsystem::Tasks;
+use crate::base::wait::Attempts;
 use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::erased::search_filter;
@@ -55,6 +56,8 @@ const FREE_DISK_INTERVAL: Duration = Duration::from_secs(5);
 const STALLED_INTERVAL: Duration = Duration::from_secs(5);
 /// Maximum time by which waiting for the core thread delays shutdown.
 const SLICE: Duration = Duration::from_millis(250);
+/// How often the first pass looks whether a member has sent its control records.
+const STARTUP_POLL: Duration = Duration::from_millis(20);
 /// How often to look up what peers have reported dropping.
 const PEER_FLOORS_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -76,6 +79,8 @@ pub(crate) struct RetentionWorker {
 struct Memory {
     clock_guard: ClockGuard,
     grace_period: GracePeriod,
+    /// As of the last pass.
+    pause: Option<Pause>,
     stalls: Stalls,
     /// See [`vigil_fate::Memory::note_guards`].
     has_unnoted_guards: bool,
@@ -131,6 +136,7 @@ impl RetentionWorker {
         let memory = Memory {
             clock_guard: ClockGuard::open(self.dir.join(RETENTION_CLOCK_FILE)),
             grace_period: GracePeriod::open(self.dir.join(RETENTION_RULES_FILE)),
+            pause: None,
             stalls: Stalls::default(),
             has_unnoted_guards: false,
         };
@@ -148,6 +154,10 @@ impl RetentionWorker {
         let rules = self.tracker.rules();
         let stalls = self.run_pass(&rules, memory);
         let mut pause = pause(&rules);
+        if let Some(Pause::Until(end)) = memory.pause {
+            let left = Duration::from_millis(u64::try_from(end.millis() - clock::now().millis()).unwrap_or(0));
+            pause = pause.min(left.max(INTERVAL_MIN));
+        }
         // Events may be waiting for the declaration, so one that was not written is repeated soon.
         if stalls.iter().any(Stall::may_end_soon) || self.owes_quarantine_declaration() || memory.has_unnoted_guards {
             pause = pause.min(STALLED_INTERVAL);
@@ -164,6 +174,7 @@ impl RetentionWorker {
 
     /// Returns what may keep the rules from being met.
     fn run_pass(&self, configured: &Rules, memory: &mut Memory) -> Vec<Stall> {
+        let has_heard_members = self.shared.startup_barrier.is_open();
         let Some(view) = cluster_view(&self.core, &self.shared, configured) else { return Vec::new() };
         for op in hold_filter::erasures_due(&view.me, &view.control, &*self.store) {
             self.write(op);
@@ -171,8 +182,9 @@ impl RetentionWorker {
 
         // New rules delete nothing during their grace period. The marks of other authors apply regardless.
         let now = clock::now();
-        let why_paused = memory.grace_period.why_paused(configured, now);
-        let rules = if why_paused.is_some() { &configured.paused() } else { configured };
+        memory.pause = memory.grace_period.pause(configured, self.tracker.archive_keep, now);
+        self.tracker.is_in_force.store(memory.pause.is_none(), Ordering::Release);
+        let rules = if memory.pause.is_some() { &configured.paused() } else { configured };
         self.declare_policy(&view, configured, rules);
         memory.has_unnoted_guards = !self.tracker.gaps.remember(|known| known.note_guards(&*self.store, &view));
         // A new guard makes more members possible holders, and their reports may settle that at once.
@@ -180,7 +192,13 @@ impl RetentionWorker {
 
         let heads = self.store.log_heads();
         let has_work = view.has_work(rules);
-        tracing::debug!(logs = heads.len(), has_work, paused = why_paused.is_some(), "began a retention pass");
+        tracing::debug!(logs = heads.len(), has_work, paused = memory.pause.is_some(), "began a retention pass");
+        if has_work && !has_heard_members {
+            // A hold may have been placed while this node was off.
+            let is_over = || self.shared.startup_barrier.is_open() || self.shared.is_stopping();
+            Attempts::every(STARTUP_POLL).until_blocking(is_over);
+            return if self.shared.is_stopping() { Vec::new() } else { self.run_pass(configured, memory) };
+        }
         if has_work {
             let peer_time = heads.iter().filter(|head| head.log.node != view.me).map(sealed).max();
             if let Err(jump) = memory.clock_guard.check(now, self.last_sealed, peer_time) {
@@ -188,7 +206,7 @@ impl RetentionWorker {
                 return vec![Stall::Clock(jump)];
             }
         }
-        *self.tracker.problem.lock() = why_paused.unwrap_or_default();
+        *self.tracker.problem.lock() = memory.pause.map(|pause| pause.to_string()).unwrap_or_default();
         self.tracker.downsampling.begin_pass(rules.downsample, now);
         let replaced = self.tracker.downsampling.replaced.lock().clone();
 

@@ -49,6 +49,7 @@ impl RetentionTracker {
             downsample: rules
                 .downsample
                 .map(|rule| DownsampleStatus { after_s: rule.after.as_secs(), interval_s: rule.interval.as_secs() }),
+            archive_keep_s: self.archive_keep.map(|keep| keep.as_secs()),
             free_disk: rules.free_disk.map(free_text),
             ..RetentionStatus::default()
         }

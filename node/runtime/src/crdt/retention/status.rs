@@ -24,7 +24,9 @@ pub(crate) struct RetentionTracker {
     /// The classes that this node uploads to cold storage.
     pub(super) archived: ClassSet,
     /// `archive.keep`
-    archive_keep: Option<Duration>,
+    pub(super) archive_keep: Option<Duration>,
+    /// Whether the last pass found the rules and `archive.keep` past their grace period.
+    pub(super) is_in_force: AtomicBool,
     /// Raised when something changes that may affect what can be dropped.
     changed: Signal,
     /// A truncation failed or has an unknown outcome, so all must be proposed again.
@@ -59,7 +61,8 @@ impl RetentionTracker {
     }
 
     pub(crate) fn lifetimes(&self) -> Lifetimes {
-        Lifetimes { rules: self.rules(), policy: self.gaps.policy(), archive_keep: self.archive_keep }
+        let archive_keep = self.archive_keep.filter(|_| self.is_in_force.load(Ordering::Acquire));
+        Lifetimes { rules: self.rules(), policy: self.gaps.policy(), archive_keep }
     }
 
     /// Returns the warning of an early deletion within the last day. A disk that is still low is a problem of its own.

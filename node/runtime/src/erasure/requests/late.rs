@@ -177,6 +177,9 @@ fn reason_prefix(first: &RequestId) -> String {
 
 /// Searches periodically until the node stops.
 pub(crate) fn watch_late_events(privacy: Arc<Privacy>, tasks: &Tasks) {
+    if !privacy.notes.files().is_empty() {
+        privacy.queries.cold_storage.keep_on_disk_after(0);
+    }
     let plan = Plan::new("late-events").start_after(EVERY).long_rounds();
     tasks.worker(
         plan,
@@ -199,6 +202,7 @@ impl Worker for Watcher {
         self.privacy.fetch_missed_filters(&mut self.answered).await;
         let kept = self.privacy.trusted_filters(&mut self.answered);
         self.privacy.search_due(&kept, &mut self.schedule).await;
+        self.privacy.queries.cold_storage.keep_on_disk_after(self.schedule.searched_up_to());
         // Searches may be slow, so a whole pause follows them.
         Ok(if self.schedule.is_empty() { Next::Poll(EVERY) } else { Next::After(EVERY) })
     }
@@ -275,12 +279,17 @@ impl Privacy {
         }
     }
 
-    /// Hands a filter to the other members once this node no longer gets all of their events, as after a new placement
+    /// Hands a filter to the other members once this node may not get all of their events, as after a new placement
     /// rule. They receive it with a search.
     async fn share_if_needed(&self, request: RequestId, late: &LateFilter) {
         let control = self.members.snapshot();
         let is_placed = control.placement_rules().any(|(class, _)| late.classes.contains(&class));
-        let misses_events = is_placed || late.classes.iter().any(|class| self.queries.remote.lacks_new_bodies(*class));
+        // Events may reach cold storage while this node is off.
+        let has_cold_storage = self.queries.cold_storage.is_on() || control.cold_objects().next().is_some();
+        let may_be_uploaded = has_cold_storage && control.active_members().count() > 1;
+        let misses_events = is_placed
+            || may_be_uploaded
+            || late.classes.iter().any(|class| self.queries.remote.lacks_new_bodies(*class));
         if !misses_events || control.search_origin(&request).is_some() {
             return;
         }

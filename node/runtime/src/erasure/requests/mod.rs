@@ -155,6 +155,7 @@ impl Privacy {
         if let Some(late) = &late {
             self.admin.change(RemainsReport::LateFilter(late.ends()).about(request)).await?;
             let hint = "free some space, or set no_late";
+            self.queries.cold_storage.keep_on_disk_after(0);
             let kept = late.keep(&self.notes, &request);
             kept.map_err(|error| fail(FailureKind::NoSpace, "not_written", &error.to_string(), hint))?;
         }

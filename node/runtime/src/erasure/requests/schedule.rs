@@ -40,6 +40,8 @@ pub(super) struct Schedule {
 
 struct Filter {
     unsearched: Option<TimeRange>,
+    /// The last local sequence number that a search has covered.
+    searched_up_to: u64,
     hits: Option<Hits>,
 }
 
@@ -63,14 +65,22 @@ impl Schedule {
     pub(super) fn advance(&mut self, durable: u64, kept: impl Iterator<Item = RequestId>) -> Range<u64> {
         let mut known = std::mem::take(&mut self.filters);
         let after = if known.is_empty() { durable } else { self.seen };
-        let new = || Filter { unsearched: Some(TimeRange::ALL), hits: None };
+        let new = || Filter { unsearched: Some(TimeRange::ALL), searched_up_to: 0, hits: None };
         self.filters = kept.map(|id| (id, known.remove(&id).unwrap_or_else(new))).collect();
+        let up_to_date = self.filters.values_mut().filter(|filter| filter.unsearched.is_none());
+        up_to_date.for_each(|filter| filter.searched_up_to = self.seen);
         self.seen = durable;
         after + 1..durable + 1
     }
 
     pub(super) fn is_empty(&self) -> bool {
         self.filters.is_empty()
+    }
+
+    /// Returns the local sequence number up to which all filters have been searched.
+    pub(super) fn searched_up_to(&self) -> u64 {
+        let of_filter = |filter: &Filter| if filter.unsearched.is_some() { filter.searched_up_to } else { self.seen };
+        self.filters.values().map(of_filter).min().unwrap_or(u64::MAX)
     }
 
     pub(super) fn arrived(&mut self, times: Option<TimeRange>) {
@@ -94,6 +104,8 @@ impl Schedule {
 
     pub(super) fn searched(&mut self, request: &RequestId, search: Search, now: Instant) {
         let Some(filter) = self.filters.get_mut(request) else { return };
+        // Also after an incomplete one, which may recur until the window ends.
+        filter.searched_up_to = self.seen;
         if search != Search::Incomplete {
             filter.unsearched = None;
         }
@@ -147,6 +159,8 @@ mod tests {
         schedule.searched(&REQUEST, Search::Empty, start);
         assert_eq!(schedule.due(&REQUEST, start), None, "nothing arrived");
         assert_eq!(schedule.advance(12, [REQUEST].into_iter()), 10..13);
+        schedule.arrived(Some(times(0, 1)));
+        assert_eq!(schedule.searched_up_to(), 9);
 
         let mut batches = 0;
         let mut covered = 0;

@@ -4,12 +4,11 @@
 //! written to this node's log as new ones, with their times and fields, and replicate like any others. A control record
 //! names the originals, so that no import stores them a second time, and no member keeps them beside their copies.
 //!
-//! A body that only this node's own rule has deleted, and that another member still holds, is fetched again instead.
+//! A body that another member still holds is left to [`vigil_fate::reopening`].
 
 pub(super) mod turns;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use tokio::task::block_in_place;
 use vigil_backend::{Absence, ClusterFailure, DeletedEvents, FailureKind, Imported, fail};
@@ -17,31 +16,26 @@ use vigil_crdt::control::{ExpiredRange, Op};
 use vigil_crdt::limits::EXPIRE_RANGES_MAX;
 use vigil_crdt::transfer::BlockFrame;
 use vigil_fate::recovery::{DeletedBody, Deletions, EmptyBlocks, ImportScope, ImportView, spans, take_oversize};
-use vigil_fate::{Guards, Volumes, may_list_body};
-use vigil_model::{Class, ClassSet, ranges};
-use vigil_node::{BodyRanges, Receipt};
+use vigil_fate::{Guards, Volumes};
+use vigil_model::{Class, ClassSet};
+use vigil_node::Receipt;
 
 use self::turns::Turn;
 use super::service::BackupService;
 use crate::base::clock;
 use crate::base::limits::{BODIES_AT_ONCE, IMPORT_BLOCKS_MAX};
 use crate::base::task::{blocking, spawned};
-use crate::base::wait::Attempts;
 use crate::base::writing::admin::Admin;
-use crate::base::writing::message::{CoreMessage, ask_core, send_to_core};
 use crate::base::writing::selection::select;
 use crate::crdt::retention::hold_filter;
 use crate::crdt::signed_bodies::{BlockId, ColdReads};
 
 /// A sample names its series by a number that only its own log explains. Findings and audit events would take effect again.
 const RECOVERABLE: [Class; 2] = [Class::Logs, Class::Traces];
-/// How long the state machine may take to want bodies back. It first finishes deleting and indexing.
-const REOPEN_TIME_LIMIT: Duration = Duration::from_secs(30);
-const REOPEN_EVERY: Duration = Duration::from_millis(100);
 const _: () = assert!(IMPORT_BLOCKS_MAX <= EXPIRE_RANGES_MAX, "one record names the bodies of a window");
 
-fn events_in<'d>(bodies: impl IntoIterator<Item = &'d DeletedBody>) -> u64 {
-    bodies.into_iter().map(|body| body.events).sum()
+fn events_in(bodies: &[DeletedBody]) -> u64 {
+    bodies.iter().map(|body| body.events).sum()
 }
 
 /// Deleted bodies, by what the other members say about them.
@@ -78,10 +72,18 @@ impl Recovery {
             done.deleted_metric_blocks += (gone.len() + absent.len()) as u64;
         }
         for class in RECOVERABLE {
-            let Deletions { mut bodies, too_old, recovered, deleted_again } = self.deletions(frames, class);
+            let Deletions { mut bodies, too_old, recovered, deleted_again, copies_elsewhere } =
+                self.deletions(frames, class);
             done.expired_events += too_old;
             done.recovered_before += recovered;
             done.deleted_again += deleted_again;
+            let (copies, events): (Vec<BlockId>, Vec<u64>) = copies_elsewhere.into_iter().unzip();
+            for (absence, events) in self.absences(class, copies).await?.into_iter().zip(events) {
+                match absence {
+                    None | Some(Absence::Erased) => done.recovered_before += events,
+                    Some(_) => done.deleted_again += events,
+                }
+            }
             if self.wish == DeletedEvents::Recover && !bodies.is_empty() {
                 let turn = self.turn().await?;
                 let earlier = bodies.extract_if(.., |body| turn.was_recovered(body));
@@ -89,15 +91,13 @@ impl Recovery {
             }
             let Located { mut gone, absent, elsewhere, undecided } = self.locate(bodies).await?;
             done.absent_events += events_in(&absent);
+            done.events_elsewhere += events_in(&elsewhere);
             done.undecided_events += events_in(&undecided);
             if self.wish == DeletedEvents::Count {
                 done.deleted_events += events_in(&gone);
             } else if !gone.is_empty() {
                 done.oversize_events += events_in(&take_oversize(&mut gone, self.room(class)));
                 done.recovered_events += self.store_again(gone).await?;
-            }
-            for of_log in elsewhere.chunk_by(|a, b| a.log == b.log) {
-                self.take_back(class, of_log, done).await;
             }
         }
         Ok(())
@@ -126,17 +126,22 @@ impl Recovery {
         size.saturating_sub(stored.values().sum())
     }
 
-    async fn locate(&self, deleted: Vec<DeletedBody>) -> Result<Located, ClusterFailure> {
-        let mut located = Located::default();
-        let Some(class) = deleted.first().map(|first| first.digest.class) else { return Ok(located) };
-        let blocks: Vec<BlockId> = deleted.iter().map(|it| (it.log, it.seq)).collect();
+    /// Says for each body why no member sends it; `None` if one does.
+    async fn absences(&self, class: Class, blocks: Vec<BlockId>) -> Result<Vec<Option<Absence>>, ClusterFailure> {
         let reader = self.service.reader.clone();
         let absences = blocking(move || {
             let bodies =
                 blocks.chunks(BODIES_AT_ONCE).flat_map(|some| reader.signed_bodies(class, some, ColdReads::Never));
-            Vec::from_iter(bodies.map(Result::err))
+            bodies.map(Result::err).collect()
         });
-        for (deleted, absence) in deleted.into_iter().zip(absences.await?) {
+        Ok(absences.await?)
+    }
+
+    async fn locate(&self, deleted: Vec<DeletedBody>) -> Result<Located, ClusterFailure> {
+        let mut located = Located::default();
+        let Some(class) = deleted.first().map(|first| first.digest.class) else { return Ok(located) };
+        let absences = self.absences(class, deleted.iter().map(|it| (it.log, it.seq)).collect()).await?;
+        for (deleted, absence) in deleted.into_iter().zip(absences) {
             let is_in_archive = deleted.body.is_some();
             match absence {
                 // A block whose header is pruned is unknown.
@@ -150,44 +155,6 @@ impl Recovery {
             }
         }
         Ok(located)
-    }
-
-    /// Makes bodies of one log missing again, so that the import brings them back. Their holder may be an edge node,
-    /// which drops them in the belief that they were delivered.
-    async fn take_back(&self, class: Class, bodies: &[DeletedBody], done: &mut Imported) {
-        let log = bodies[0].log;
-        let BackupService { store, members, core, .. } = &self.service;
-        let marked = members.snapshot().expired(&log, class);
-        let is_wanted = ask_core(core, move |node| node.wants_back(&log, class)).await.unwrap_or(false);
-        let (wanted, others): (Vec<&DeletedBody>, Vec<&DeletedBody>) =
-            bodies.iter().partition(|body| is_wanted && ranges::containing(&marked, body.seq).is_none());
-        done.events_elsewhere += events_in(others);
-        let events = events_in(wanted.iter().copied());
-        if self.wish == DeletedEvents::Count {
-            done.deleted_events += events;
-            return;
-        }
-        let Some(head) = store.log_head(&log) else { return };
-        // Blocks without a body of the class go along, or each would remain as a deleted range of its own.
-        let has_body = |seq: &u64| may_list_body(&**store, head.number, class, std::slice::from_ref(&(*seq..seq + 1)));
-        let until_next = |seq: u64| seq..(seq + 1..=head.seq).find(has_body).unwrap_or(head.seq + 1);
-        let seqs = ranges::normalise(wanted.iter().map(|body| until_next(body.seq)).collect());
-        let is_deleted = || {
-            let deleted = store.log_head(&log).map(|head| head.dropped_seqs(class)).unwrap_or_default();
-            wanted.iter().any(|body| ranges::containing(&deleted, body.seq).is_some())
-        };
-        let attempts = Attempts::every(REOPEN_EVERY).within(REOPEN_TIME_LIMIT);
-        while is_deleted() {
-            // What a reopening leaves out counts as deleted by a rule.
-            let early = store.log_head(&log).and_then(|head| Some(head.dropped.get(&class)?.early()));
-            let seqs = ranges::union(&seqs, &early.unwrap_or_default());
-            send_to_core(core, CoreMessage::Reopen(vec![BodyRanges { log, class, seqs }])).await;
-            if !attempts.another().await {
-                done.undecided_events += events;
-                return;
-            }
-        }
-        done.recovered_events += events;
     }
 
     async fn turn(&mut self) -> Result<Arc<Turn>, ClusterFailure> {
