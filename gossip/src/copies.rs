@@ -62,6 +62,13 @@ impl Gossip {
         if is_believed { self.bodies_claimed_by(peer, log, class) } else { Vec::new() }
     }
 
+    /// Like [`Gossip::bodies_with`], but only what a linked peer has reported itself. See [`crate::Event::Confirm`].
+    pub fn confirmed_with(&self, peer: &NodeId, log: &LogId, class: Class) -> Vec<Range<u64>> {
+        let linked = self.peers.get(peer).filter(|peer| peer.up().is_some());
+        let holding = linked.and_then(|peer| peer.holding(self.logs.number(log)?));
+        if holding.is_some_and(|holding| holding.sure) { self.bodies_with(peer, log, class) } else { Vec::new() }
+    }
+
     /// Like [`Gossip::bodies_with`], whatever the peer's role.
     pub(crate) fn bodies_claimed_by(&self, peer: &NodeId, log: &LogId, class: Class) -> Vec<Range<u64>> {
         let counts = |peer: &&Peer| !self.is_forked(peer) && peer.follows(&log.node).has(class);

@@ -1,7 +1,9 @@
 //! Tests that events which expired by mistake come back from a backup, exactly once.
 
+use std::time::Duration;
+
 use serde_json::json;
-use vigil_tests::{Cluster, Site, dated_events};
+use vigil_tests::{Cluster, Site, dated_events, run, throughout};
 
 use crate::restores::{back_up, command, restore};
 use crate::states::archived_events;
@@ -16,14 +18,36 @@ fn keeping(age: &str) -> String {
 #[test]
 fn a_corrected_age_fetches_again_what_an_edge_node_still_has() {
     let mut cluster = Cluster::asking_members(&[("office", &keeping("90d")), ("edge", "profile: edge")]);
-    cluster.sites[1].client().ingest(&dated_events(0..7, "older", -50 * DAY_S));
-    cluster.sites[1].client().ingest(&dated_events(0..100, "old", -20 * DAY_S));
+    cluster.sites[1].client().ingest(&dated_events(0..100, "young", -20 * DAY_S));
+    (0..70).for_each(|n| drop(cluster.sites[1].client().ingest(&dated_events(n..n + 1, "old", -50 * DAY_S))));
     let office = &mut cluster.sites[0];
-    office.wait_equal(107, |site| site.records_here("logs"));
+    office.wait_equal(170, |site| site.records_here("logs"));
+    let backup = back_up(office);
     office.restart_with_settings(&keeping("9d"));
     office.wait_equal(0, |site| site.records_here("logs"));
     office.restart_with_settings(&keeping("30d"));
-    office.wait_equal([100; 2], |site| [site.records_here("logs"), site.client().count("case:old")]);
+    office.wait_equal([100; 2], |site| [site.records_here("logs"), site.client().count("case:young")]);
+
+    // Headers do not show what a keep rule would keep, so that takes the backup.
+    office.restart_with_settings(&KEEPING_OLD.replace("90d", "30d"));
+    assert_eq!(command(office, &["import", &backup, "--recover"], 0)["recovered_events"], 70);
+    office.wait_equal([170, 70], |site| [site.records_here("logs"), site.client().count("case:old")]);
+}
+
+#[test]
+fn a_longer_age_does_not_wait_for_events_that_every_member_has_deleted() {
+    let mut cluster = Cluster::asking_members(&[("a", &keeping("90d")), ("b", &keeping("90d")), ("gone", "")]);
+    cluster.sites[2].client().ingest(&dated_events(0..100, "old", -20 * DAY_S));
+    cluster.wait_in_step();
+    command(&cluster.sites[0], &["peers", "remove", "gone", "--yes"], 0);
+    cluster.sites[2].kill();
+    for age in ["9d", "90d"] {
+        cluster.sites[..2].iter_mut().for_each(|site| site.restart_with_settings(&keeping(age)));
+        cluster.running().for_each(|site| site.wait_equal(0, |site| site.records_here("logs")));
+    }
+    let is_whole = |site: &Site| site.client().get("/v1/query", &[("q", "*")]).unwrap().is_whole();
+    cluster.running().for_each(|site| site.wait("answers are complete", is_whole));
+    throughout(Duration::from_secs(3), "they stay so", || cluster.running().all(is_whole));
 }
 
 #[test]
@@ -114,8 +138,37 @@ fn a_recovery_names_the_events_that_were_only_in_cold_storage() {
     site.client().ingest(&dated_events(0..100, "old", -20 * DAY_S));
     site.wait_equal((100, 0), |site| (archived_events(site), site.records_here("logs")));
     let backup = back_up(site);
+    let name = site.client().get("/v1/archive", &[("objects", "true")]).unwrap().json()["list"][0]["name"].take();
+    let object = store.path().join(name.as_str().unwrap());
+    let copy = std::fs::read(&object).unwrap();
     site.restart_with_settings(&settings("9d"));
-    site.wait_equal(0, archived_events);
-    site.restart_with_settings(&settings("90d"));
+    site.wait("the object is deleted", |_| !object.try_exists().unwrap());
+    std::fs::create_dir_all(object.parent().unwrap()).unwrap();
+    site.stop();
+    std::fs::write(&object, copy).unwrap();
+    site.write_settings(&settings("90d"));
+    site.start();
     assert_eq!(command(site, &["import", &backup, "--recover"], 6)["absent_events"], 100);
+
+    // An object that is put back stays until its events are recovered.
+    site.wait("it warns", |site| command(site, &["status"], 0)["warnings"].to_string().contains("an earlier rule"));
+    assert_eq!(command(site, &["import", &object.to_string_lossy(), "--recover"], 0)["recovered_events"], 100);
+    site.wait("the object is deleted", |_| !object.try_exists().unwrap());
+}
+
+#[test]
+fn a_node_that_was_restored_without_its_key_recovers_the_events_of_its_former_cluster() {
+    let mut cluster = Cluster::with_settings(&[("a", "")]);
+    let site = &mut cluster.sites[0];
+    site.client().ingest(&dated_events(0..100, "old", -20 * DAY_S));
+    let original = back_up(site);
+    site.stop();
+    std::fs::remove_dir_all(&site.dir).unwrap();
+    assert!(run(&["restore", &original, "--data-dir", &site.dir.to_string_lossy()]).status.success());
+    site.start();
+    let backup = back_up(site);
+    site.restart_with_settings(&keeping("9d"));
+    site.wait_equal(0, |site| site.records_here("logs"));
+    site.restart_with_settings(&keeping("90d"));
+    assert_eq!(command(site, &["import", &backup, "--recover"], 0)["recovered_events"], 100);
 }

@@ -220,3 +220,26 @@ fn the_backup_of_a_node_that_was_started_empty_is_restored_only_by_name() {
     );
     assert!(restore(&empty).status.success());
 }
+
+#[test]
+fn a_change_of_cluster_names_the_holds_that_end_and_the_events_that_stay_behind() {
+    let mut cluster = Cluster::asking_members(&[("a", ""), ("b", "")]);
+    cluster.sites[1].client().ingest(&dated_events(0..10, "old", 0));
+    command(&cluster.sites[0], &["privacy", "hold", "place", "case-7", "--where", "case:x", "--reason", "asked"], 0);
+    cluster.wait_in_step();
+    let former = cluster.sites[1].cluster().unwrap()["cluster"].take();
+    let left = command(&cluster.sites[1], &["leave", "--yes"], 0);
+    assert!(left["warning"].to_string().contains("`case-7` no longer protect"), "{left}");
+    cluster.sites[1].wait("it is alone", |b| b.cluster().is_some_and(|it| it["cluster"] != former));
+
+    let ticket = cluster.sites[1].invite();
+    let c = cluster.add("c", &[]);
+    c.start();
+    c.join_by(&ticket);
+    let [b, c] = [1, 2].map(|n| &cluster.sites[n]);
+    b.wait("it warns", |b| command(b, &["status"], 0)["warnings"].to_string().contains("they do not replicate"));
+    c.wait("it has caught up", |c| c.client().get("/v1/query", &[("q", "*")]).is_ok_and(|it| it.is_whole()));
+    let erase = ["privacy", "erase", "--where", "case:old n:<3", "--reason", "asked", "--yes", "--wait", "--url"];
+    assert!(run(&[&erase[..], &[c.node().url.as_str()]].concat()).status.success());
+    assert_eq!(b.client().count("case:old"), 7);
+}

@@ -2,6 +2,7 @@
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -118,6 +119,18 @@ impl<'a> ColdView<'a> {
             // The later of the two times deletes nothing early.
             None | Some(Ok(None) | Err(_)) => object.last,
         }
+    }
+
+    /// Whether an object whose blocks have expired has events that the configured ages would keep, and that were not
+    /// recovered. Somebody has then put it back, after a wrong age.
+    pub fn is_put_back(&self, log: &LogId, class: Class, seqs: Range<u64>, ages: [Option<Duration>; 2]) -> bool {
+        let last = self.store.log_number(log).map(|log| BlockRef { log, seq: seqs.end.saturating_sub(1) });
+        let last = last.and_then(|last| BodyInfo::of(&self.store.header(last).ok()??.header, class));
+        let kept_from = ages.into_iter().flatten().min().map_or(Timestamp::MIN, |age| self.now.minus(age));
+        matches!(class, Class::Logs | Class::Traces)
+            && self.control.has_expired(log, class, &seqs)
+            && last.is_some_and(|last| last.aged_from() >= kept_from)
+            && !ranges::touches(self.control.recovered(log, class), &seqs)
     }
 
     /// Returns the objects whose bodies are old enough to leave the disk; `None` if no stored body would go.

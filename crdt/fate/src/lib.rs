@@ -15,6 +15,7 @@ mod cold;
 pub mod drain;
 mod dropped;
 mod fates;
+pub mod former;
 mod handover;
 pub mod headers;
 mod inquiry;

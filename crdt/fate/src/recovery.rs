@@ -174,6 +174,8 @@ impl ImportView<'_> {
         let by_age = if self.rule(class).size.is_none() { dropped.by_rule() } else { Ranges::new() };
         // The blocks after a fork or the removal of their author do not count, whoever has them.
         let end = self.control.bound(log).into_iter().chain(self.control.fork(log).map(|fork| fork.seq())).min();
+        // Those of a former cluster count on this node.
+        let end = end.filter(|_| self.control.member(&log.node).is_some());
         let archived = self.control.archived(log, class);
         let gone = |here: Ranges| {
             ranges::clip(&ranges::subtract(&ranges::union(&here, &everywhere), &archived), 0..end.unwrap_or(u64::MAX))

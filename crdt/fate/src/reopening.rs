@@ -4,7 +4,9 @@
 //! was raised. Without the latter, the node would count as a copy that it is not, and an edge node would wait for ever for
 //! it to confirm them.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
+use std::time::Duration;
 
 use vigil_crdt::control::Control;
 use vigil_crdt::{Dropped, LogStore};
@@ -12,14 +14,21 @@ use vigil_model::ranges::{self, Ranges};
 use vigil_model::{BlockRef, Class, ClassSet, LogId, Timestamp};
 use vigil_node::{BodyRanges, Node};
 
-use crate::ageing::Ageing;
 use crate::bodies::BodyInfo;
 use crate::rules::Rules;
 
-/// Headers of one log that are read at a time. The next call goes on where the reopened bodies begin.
+/// Headers of one log that are read at a time. The next call goes on from there.
 const HEADERS_MAX: usize = 4_096;
-/// After this many old bodies in a row, the earlier ones are taken to be old too.
-const OLD_BODIES_MAX: usize = 64;
+
+/// The deleted bodies that were found to be too old, so that their headers are read only once.
+#[derive(Default)]
+pub struct OldBodies(BTreeMap<(LogId, Class), Old>);
+
+struct Old {
+    seqs: Ranges,
+    /// They were older than this. If a longer age or a clock moves the limit back, they must be read again.
+    before: Timestamp,
+}
 
 /// What a node knows about its deletions at one moment.
 pub struct Reopening<'a> {
@@ -40,7 +49,7 @@ impl Reopening<'_> {
         let candidate = |(log, class, dropped): (LogId, Class, Dropped)| {
             let has_size = self.rules.classes.get(&class).is_some_and(|rule| rule.size.is_some());
             // Findings and audit events would take effect a second time.
-            if has_size || ClassSet::ALWAYS.has(class) || dropped.last < self.kept_from(class) {
+            if has_size || ClassSet::ALWAYS.has(class) || dropped.last < self.kept_from(&log, class) {
                 return None;
             }
             let needless = ranges::union(&self.control.expired(&log, class), &self.control.archived(&log, class));
@@ -51,10 +60,11 @@ impl Reopening<'_> {
     }
 
     /// Returns the bodies to fetch again, given the candidates that are [available].
-    pub fn choose(&self, available: &[BodyRanges]) -> Vec<BodyRanges> {
+    pub fn choose(&self, available: &[BodyRanges], old: &mut OldBodies) -> Vec<BodyRanges> {
+        old.0.retain(|key, _| available.iter().any(|bodies| (bodies.log, bodies.class) == *key));
         let chosen = |(log, class, dropped): (LogId, Class, Dropped)| {
             let available = available.iter().find(|bodies| (bodies.log, bodies.class) == (log, class));
-            let young = available.map(|bodies| self.young(bodies)).unwrap_or_default();
+            let young = available.map(|bodies| self.young(bodies, old)).unwrap_or_default();
             // The early ones always go along, since what a reopening leaves out counts as deleted by a rule.
             let seqs = ranges::union(&dropped.early(), &young);
             (!seqs.is_empty()).then_some(BodyRanges { log, class, seqs })
@@ -67,36 +77,36 @@ impl Reopening<'_> {
         dropped.filter_map(|(number, class, dropped)| Some((self.store.log_id(number)?, class, dropped)))
     }
 
-    fn kept_from(&self, class: Class) -> Timestamp {
-        self.rules.classes.get(&class).and_then(|rule| rule.age).map_or(Timestamp::MIN, |age| self.now.minus(age))
+    /// Returns the time from which neither this node's age nor that of the author has expired the events of a log.
+    fn kept_from(&self, log: &LogId, class: Class) -> Timestamp {
+        let own = self.rules.classes.get(&class).and_then(|rule| rule.age);
+        let everywhere = self.control.ageing_policy(&log.node, class).and_then(|it| it.max_age_ms.get(&class));
+        let ages = own.into_iter().chain(everywhere.copied().map(Duration::from_millis));
+        ages.min().map_or(Timestamp::MIN, |age| self.now.minus(age))
     }
 
-    /// Returns the latest of these bodies that neither this node's rule nor their author's has expired. Each comes with the
-    /// empty blocks before it, because an edge node needs those confirmed too.
-    fn young(&self, BodyRanges { log, class, seqs }: &BodyRanges) -> Ranges {
-        let Some(number) = self.store.log_number(log) else { return Ranges::new() };
-        let ageing = Ageing::of(self.control, &log.node, *class, self.now);
-        let mut young: Vec<Range<u64>> = Vec::new();
-        let mut old_bodies = 0;
-        for (read, seq) in seqs.iter().rev().flat_map(|range| range.clone().rev()).enumerate() {
+    /// Returns the latest of these bodies that have not expired. Each comes with the empty blocks before it, because an
+    /// edge node needs those confirmed too.
+    fn young(&self, &BodyRanges { log, class, ref seqs }: &BodyRanges, known: &mut OldBodies) -> Ranges {
+        let Some(number) = self.store.log_number(&log) else { return Ranges::new() };
+        let kept_from = self.kept_from(&log, class);
+        let known_old = known.0.remove(&(log, class)).filter(|old| old.before <= kept_from);
+        let known_old = known_old.map(|old| old.seqs).unwrap_or_default();
+        // Descending, each with the time from which its body ages.
+        let mut spans: Vec<(Range<u64>, Timestamp)> = Vec::new();
+        for (read, seq) in ranges::subtract(seqs, &known_old).into_iter().flatten().rev().enumerate() {
             let Ok(Some(signed)) = self.store.header(BlockRef { log: number, seq }) else { break };
-            let body = BodyInfo::of(&signed.header, *class);
-            if let Some(next) = young.last_mut().filter(|next| body.is_none() && next.start == seq + 1) {
-                next.start = seq;
-                continue;
-            }
-            if read >= HEADERS_MAX || old_bodies == OLD_BODIES_MAX {
-                break;
-            }
-            let Some(body) = body else { continue };
-            if body.aged_from() >= self.kept_from(*class) && !ageing.is_past_age(&signed.header) {
-                young.push(seq..seq + 1);
-                old_bodies = 0;
-            } else {
-                old_bodies += 1;
+            match (BodyInfo::of(&signed.header, class), spans.last_mut()) {
+                (None, Some((next, _))) if next.start == seq + 1 => next.start = seq,
+                _ if read >= HEADERS_MAX => break,
+                (Some(body), _) => spans.push((seq..seq + 1, body.aged_from())),
+                (None, _) => {}
             }
         }
-        ranges::normalise(young)
+        let (young, old): (Vec<_>, Vec<_>) = spans.into_iter().partition(|(_, aged_from)| *aged_from >= kept_from);
+        let [young, old] = [young, old].map(|all| ranges::normalise(all.into_iter().map(|(seqs, _)| seqs).collect()));
+        known.0.insert((log, class), Old { seqs: ranges::union(&known_old, &old), before: kept_from });
+        young
     }
 }
 
@@ -105,7 +115,7 @@ impl Reopening<'_> {
 pub fn available(node: &Node, mut candidates: Vec<BodyRanges>) -> Vec<BodyRanges> {
     candidates.retain(|bodies| node.wants_back(&bodies.log, bodies.class));
     for BodyRanges { log, class, seqs } in &mut candidates {
-        let held = node.control().active_members().flat_map(|member| node.gossip().bodies_with(member, log, *class));
+        let held = node.control().active_members().flat_map(|member| node.gossip().confirmed_with(member, log, *class));
         *seqs = ranges::common(seqs, &ranges::normalise(held.collect()));
     }
     candidates

@@ -6,9 +6,9 @@ use vigil_model::units::{count_text, events_text};
 
 const ABSENT: &str = "deleted by retention, but missing here too, as events in cold storage or on other members are; \
     import an earlier backup, another member's, or a copy of their objects";
-const DELETED_AGAIN: &str = "left out, because they were recovered before, but no member that can be reached has the \
-    copies; import a backup from after that recovery, or restore this one to a spare directory and move them with vigil \
-    export and vigil ingest";
+const DELETED_AGAIN: &str = "left out, because they were recovered before, but no member has the copies; import a backup \
+    from after that recovery, or restore this one to a spare directory, move them with vigil export and vigil ingest, \
+    and repeat the erasures since";
 
 /// An import is incomplete while the cluster lacks events of it that its rules would keep.
 pub(super) fn exit(done: &Imported, recovers: bool) -> Exit {

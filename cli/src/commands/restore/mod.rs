@@ -165,7 +165,7 @@ fn print_summary(
             &format!("it will be node {}: never start it while the one that was backed up still runs", manifest.name),
         )),
         false => style.note(
-            "without the node's key it will be a new node that has the data: let it join the cluster with `vigil join`, \
+            "without the node's key it will be a new node that has the data, but no legal holds: let it join the cluster with `vigil join`, \
              or restore again with --key",
         ),
     }

@@ -2,7 +2,7 @@
 //! with the product.
 //!
 //! A member is judged by its own clock, and by the holds, marks and declarations that have reached it. Not verified: bodies
-//! that come back after no member had them, as with a restored disk or a slow link, and keep rules across members once a
+//! that come back after no member had them unexpired, as with a restored disk or a longer age, and keep rules across members once a
 //! clock has been set.
 
 use std::cell::Cell;
@@ -37,7 +37,7 @@ struct Body {
     sealed: Timestamp,
     /// The time and the case of each event.
     events: Vec<(Timestamp, String)>,
-    /// Whether somebody has asked all members while none had it.
+    /// Whether somebody has asked all members while none had it, or it has come back after expiring everywhere.
     has_vanished: Cell<bool>,
 }
 
@@ -205,6 +205,15 @@ impl Cluster<'_> {
         let Some(members) = members.map(|site| site.process.as_ref()).collect::<Option<Vec<_>>>() else { return };
         for body in self.promises.sealed.within(asked.log, asked.class, &asked.seqs) {
             body.has_vanished.update(|before| before || !members.iter().any(|member| body.is_stored_on(member)));
+        }
+    }
+
+    /// Notes which of the bodies that a process is about to fetch again have expired wherever they still are.
+    pub(super) fn note_expired_everywhere(&self, wanted: &BodyRanges) {
+        for body in self.promises.sealed.within(wanted.log, wanted.class, &wanted.seqs) {
+            let is_live = |member: &Process| body.is_stored_on(member) && self.why_live(member, member, body).is_some();
+            let mut members = self.sites.iter().filter_map(|site| site.process.as_ref());
+            body.has_vanished.set(body.has_vanished.get() || !members.any(is_live));
         }
     }
 

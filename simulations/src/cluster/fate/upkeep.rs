@@ -7,7 +7,7 @@ use std::time::Duration;
 use vigil_crdt::control::{ColdObject, Hold, Op, StoragePolicy};
 use vigil_crdt::memory::{MemoryDisk, MemoryStore};
 use vigil_crdt::{LogHead, LogStore};
-use vigil_fate::reopening::{Reopening, available};
+use vigil_fate::reopening::{OldBodies, Reopening, available};
 use vigil_fate::rules::Rules;
 use vigil_fate::{
     BodyInfo, ClusterView, ColdView, Floors, Guards, HandoverChoice, Holding, LegalHolds, Lifetimes, Replica,
@@ -244,8 +244,10 @@ impl Cluster<'_> {
         let reopening = Reopening { store: &process.store, control: process.node.control(), rules, now };
         let candidates = if self.has(Mutant::FinalDeletions) { Vec::new() } else { reopening.candidates() };
         let available = available(&process.node, candidates);
+        available.iter().for_each(|bodies| self.note_expired_everywhere(bodies));
         let confirm = |bodies: &BodyRanges| Input::Gossip(vigil_gossip::Event::Confirm { log: bodies.log });
-        available.iter().map(confirm).chain([Input::Reopen(reopening.choose(&available))]).collect()
+        let chosen = reopening.choose(&available, &mut OldBodies::default());
+        available.iter().map(confirm).chain([Input::Reopen(chosen)]).collect()
     }
 
     /// Returns the bodies that a process should hand over.

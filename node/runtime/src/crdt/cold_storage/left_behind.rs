@@ -81,7 +81,7 @@ impl ColdStorage {
         }
     }
 
-    /// Describes the strays of each removed member.
+    /// Describes the strays of each removed member, and the objects that were put back.
     pub(crate) fn stray_texts(&self) -> Vec<String> {
         let describe = |(owner, names): (&NodeId, &Vec<String>)| {
             let first = names.first()?;
@@ -92,7 +92,16 @@ impl ColdStorage {
                 names.len(),
             ))
         };
-        self.tracker.strays.lock().iter().filter_map(describe).collect()
+        let mut texts: Vec<String> = self.tracker.strays.lock().iter().filter_map(describe).collect();
+        let put_back = self.tracker.put_back.lock();
+        texts.extend(put_back.first().map(|first| {
+            format!(
+                "no query reads the objects in cold storage that expired under an earlier rule ({} in all, such as \
+                 {first}); bring their events back with `vigil import FILE --recover`, or delete them",
+                put_back.len()
+            )
+        }));
+        texts
     }
 
     /// Waits until the objects of a member that was just removed have been looked at, and describes all strays.

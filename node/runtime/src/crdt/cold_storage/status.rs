@@ -55,6 +55,8 @@ pub(super) struct ColdStorageTracker {
     /// listed.
     pub(super) not_in_store: Mutex<BTreeMap<NodeId, Vec<ColdObject>>>,
     pub(super) strays: Mutex<Strays>,
+    /// This node's expired objects that the last sweep has spared.
+    pub(super) put_back: Mutex<Vec<String>>,
     /// Whether the bucket was found to keep old versions.
     pub(super) keeps_versions: AtomicBool,
 }

@@ -8,6 +8,7 @@ use vigil_crdt::control::Control;
 
 use super::error::ColdStorageError;
 use super::{ColdStorage, Condition};
+use crate::base::clock;
 
 impl ColdStorage {
     /// Removes obsolete objects. A possible only copy stays: an unlisted object is removed only if a listed one has all
@@ -21,11 +22,16 @@ impl ColdStorage {
         // Nearly all objects are listed, and `is_over` would search the list for each.
         let listed: BTreeSet<String> = control.cold_objects().map(name).collect();
         let stored: BTreeSet<String> = self.wait(objects.list(&ours))?.into_iter().collect();
+        let mut put_back = Vec::new();
         for found in stored.iter().filter(|found| !listed.contains(*found)) {
             let Some(named) = ObjectName::parse(found) else { continue };
             let is_over = match index::object_of(found) {
                 // An index goes with its object, unless that is gone already.
                 Some(object) => !stored.contains(&object),
+                None if self.is_put_back(&control, &named) => {
+                    put_back.push(found.clone());
+                    false
+                }
                 None => self.is_over(&control, found, &named)?,
             };
             if is_over {
@@ -33,7 +39,14 @@ impl ColdStorage {
                 tracing::info!(name = found, "removed an obsolete object from cold storage");
             }
         }
+        *self.tracker.put_back.lock() = put_back;
         Ok(())
+    }
+
+    fn is_put_back(&self, control: &Control, named: &ObjectName) -> bool {
+        let age = self.retention.rules().classes.get(&named.class).and_then(|rule| rule.age);
+        let ages = [age, self.settings.keep];
+        self.view(control, clock::now()).is_put_back(&named.log, named.class, named.from..named.until, ages)
     }
 
     /// Returns whether an object is obsolete: it has expired, or another listed object has its blocks and reads back

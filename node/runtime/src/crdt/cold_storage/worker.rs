@@ -259,7 +259,7 @@ impl ColdStorageWorker {
         let classes = self.cold_storage.settings.classes;
         let marked = control.marked().filter(|(log, class)| log.node == self.me && classes.has(*class));
         let expired = marked.map(|(log, class)| ranges::count(&control.expired(&log, class))).sum();
-        if self.swept != Some(expired) {
+        if self.swept != Some(expired) || !self.cold_storage.tracker.put_back.lock().is_empty() {
             self.cold_storage.sweep()?;
             self.swept = Some(expired);
         }

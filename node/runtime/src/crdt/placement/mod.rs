@@ -21,7 +21,7 @@ use vigil_backend::{
 };
 use vigil_crdt::LogStore;
 use vigil_crdt::control::PlacementRule;
-use vigil_fate::reopening::{Reopening, available};
+use vigil_fate::reopening::{OldBodies, Reopening, available};
 use vigil_fate::{HandoverChoice, Replica};
 use vigil_gossip::Event;
 use vigil_model::{Class, ClassSet};
@@ -95,13 +95,13 @@ impl PlacementService {
     }
 
     /// Proposes what should come back and what should go. Returns when to do so again.
-    fn run_pass(&self) -> Next {
+    fn run_pass(&self, old: &mut OldBodies) -> Next {
         let has_rules = self.members.snapshot().placement_rules().next().is_some();
         if self.store.dropped().is_empty() && !has_rules && !self.limits_peers {
             return Next::OnChange;
         }
         if !self.is_close_to_free_disk() {
-            self.reopen();
+            self.reopen(old);
         }
 
         let Some((surplus, excess)) = self.inspect(|node| (node.surplus(), node.excess_bytes())) else {
@@ -116,7 +116,7 @@ impl PlacementService {
         Next::After(if excess > 0 { URGENT_PASS_EVERY } else { PASS_EVERY })
     }
 
-    fn reopen(&self) {
+    fn reopen(&self, old: &mut OldBodies) {
         let control = self.members.snapshot();
         let rules = self.retention.rules();
         let reopening = Reopening { store: &*self.store, control: &control, rules: &rules, now: clock::now() };
@@ -127,7 +127,7 @@ impl PlacementService {
         for bodies in &bodies {
             self.send(CoreMessage::Gossip(Box::new(Event::Confirm { log: bodies.log })));
         }
-        self.send(CoreMessage::Reopen(reopening.choose(&bodies)));
+        self.send(CoreMessage::Reopen(reopening.choose(&bodies, old)));
     }
 
     /// Reports a problem while events that this node wrote or keeps have too few copies.
@@ -168,11 +168,12 @@ impl PlacementService {
 struct Passes {
     service: PlacementService,
     next_check: Instant,
+    old_bodies: OldBodies,
 }
 
 impl BlockingWorker for Passes {
     fn round(&mut self) -> Outcome {
-        let next = self.service.run_pass();
+        let next = self.service.run_pass(&mut self.old_bodies);
         // The problems of a rule that was removed must end before the passes do.
         if next == Next::OnChange || Instant::now() >= self.next_check {
             self.service.check_copies();
@@ -185,7 +186,8 @@ impl BlockingWorker for Passes {
 impl Subsystem for PlacementService {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         let plan = Plan::new("placement").wake_on(tasks.log_changes()).wake_on(tasks.control_changes());
-        tasks.blocking_worker(plan.debounce(PASS_EVERY), Passes { service: self.clone(), next_check: Instant::now() });
+        let passes = Passes { service: self.clone(), next_check: Instant::now(), old_bodies: OldBodies::default() };
+        tasks.blocking_worker(plan.debounce(PASS_EVERY), passes);
         tasks.worker(Plan::new("balancing").wake_on(tasks.control_changes()).long_rounds(), Balancing(self.clone()));
         let plan = Plan::new("expired-bodies").wake_on(tasks.log_changes()).wake_on(tasks.control_changes());
         tasks.worker(plan.debounce(expired::CHECK_EVERY), ExpiredBodies::new(self.clone()));

@@ -1,10 +1,28 @@
 //! Tracks when the retention rules last changed. New rules have a grace period, so that a mistake can be undone.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use vigil_crdt::control::Control;
+use vigil_data_dir::RETENTION_RULES_FILE;
 use vigil_fate::rules::Rules;
 use vigil_model::{Hash, Timestamp};
+
+/// Prepares a node for a change of its cluster, in which its legal holds will not count. The rules then count as new, which
+/// leaves time to place the holds again. Returns the warning, if it has any holds.
+pub(crate) fn end_holds(control: &Control, data_dir: &Path) -> Option<String> {
+    let names = Vec::from_iter(control.holds().active().map(|hold| format!("`{}`", hold.name)));
+    if names.is_empty() {
+        return None;
+    }
+    GracePeriod::open(data_dir.join(RETENTION_RULES_FILE)).forget();
+    let warning = format!(
+        "the legal holds {} no longer protect this node's events; place them again before retention.grace has passed",
+        names.join(", ")
+    );
+    tracing::warn!("{warning}");
+    Some(warning)
+}
 
 /// Why the rules delete nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

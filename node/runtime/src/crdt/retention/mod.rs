@@ -23,6 +23,7 @@ use crossbeam_channel::{RecvTimeoutError, Sender};
 use vigil_crdt::control::{Control, Holds, Op, StoragePolicy};
 use vigil_crdt::{LogHead, LogStore};
 use vigil_data_dir::{RETENTION_CLOCK_FILE, RETENTION_RULES_FILE};
+use vigil_fate::former::FormerLogs;
 use vigil_fate::rules::{FreeDisk, Rules};
 use vigil_fate::{ClusterView, Decision, Floors, Guards, RetentionPass, Retirement};
 use vigil_gossip::Event;
@@ -31,6 +32,7 @@ use vigil_node::{BodyRanges, Node, RetireWhy};
 use vigil_respond::MemberProblem;
 
 pub(crate) use self::clock_guard::{ClockGuard, ClockJump};
+pub(crate) use self::grace_period::end_holds;
 use self::grace_period::{GracePeriod, Pause};
 use self::stalls::{Stall, Stalls};
 pub(crate) use self::status::RetentionTracker;
@@ -185,6 +187,8 @@ impl RetentionWorker {
         memory.pause = memory.grace_period.pause(configured, self.tracker.archive_keep, now);
         self.tracker.is_in_force.store(memory.pause.is_none(), Ordering::Release);
         let rules = if memory.pause.is_some() { &configured.paused() } else { configured };
+        let former = FormerLogs { store: &*self.store, control: &view.control, me: view.me };
+        self.tracker.has_former_events.store(former.have_events(), Ordering::Relaxed);
         self.declare_policy(&view, configured, rules);
         memory.has_unnoted_guards = !self.tracker.gaps.remember(|known| known.note_guards(&*self.store, &view));
         // A new guard makes more members possible holders, and their reports may settle that at once.
@@ -228,6 +232,11 @@ impl RetentionWorker {
     fn declare_policy(&self, view: &ClusterView, configured: &Rules, in_force: &Rules) {
         let mut policy = vigil_fate::policy::of(configured, in_force, &self.fixed_policy, view.control.ever_placed());
         policy.may_quarantine = self.may_quarantine();
+        // Other members end the objects of removed ones by it, so a shorter one waits for the grace period too.
+        if !self.tracker.is_in_force.load(Ordering::Acquire) {
+            let declared = view.control.storage_policy(&view.me).and_then(|policy| policy.archive_age_ms);
+            policy.archive_age_ms = declared.zip(policy.archive_age_ms).map(|(old, new)| old.max(new));
+        }
         if let Some(op) = view.control.declaration_due(&view.me, &policy) {
             tracing::debug!("declaring a new storage policy");
             self.write(op);
@@ -238,7 +247,10 @@ impl RetentionWorker {
     /// A starting node does not know its plugins yet, and must not withdraw what it has declared.
     fn may_quarantine(&self) -> bool {
         let plugins = &self.shared.plugins;
-        if plugins.is_configured() { plugins.may_quarantine() } else { self.has_declared_quarantine() }
+        let by_plugins =
+            if plugins.is_configured() { plugins.may_quarantine() } else { self.has_declared_quarantine() };
+        // No other member has those either, so none may search in this one's place.
+        by_plugins || self.tracker.has_former_events.load(Ordering::Relaxed)
     }
 
     fn owes_quarantine_declaration(&self) -> bool {

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use vigil_backend::{
     Access, Boxed, ClusterFailure, FailureKind, HoldRequest, HoldStatus, Metrics, RetentionBackend, RetentionStatus,
@@ -89,6 +90,10 @@ impl Subsystem for Retention {
     fn status(&self, status: &mut Status) {
         let tracker = &self.tracker;
         status.warnings.extend(Some(tracker.problem.lock().clone()).filter(|text| !text.is_empty()));
+        let has_peers = self.members.snapshot().active_members().count() > 1;
+        if has_peers && tracker.has_former_events.load(Ordering::Relaxed) {
+            status.warnings.push(FORMER_EVENTS.to_owned());
+        }
         status.warnings.extend(tracker.recent_early_deletion(clock::now()));
         status.warnings.extend(tracker.kept_too_long.lock().clone());
         status.warnings.extend(tracker.rules().ambiguous.iter().map(|age| age.warning()));
@@ -188,6 +193,9 @@ fn place(hold: &Hold) -> Op {
         reason: hold.reason.clone(),
     }
 }
+
+const FORMER_EVENTS: &str = "this node has events from before it left a cluster or was restored without its key; they do \
+    not replicate, so the answers and backups of other members lack them";
 
 /// Finds an active hold by id or name.
 fn find(members: &Members, text: &str) -> Result<Hold, ClusterFailure> {

@@ -27,6 +27,8 @@ pub(crate) struct RetentionTracker {
     pub(super) archive_keep: Option<Duration>,
     /// Whether the last pass found the rules and `archive.keep` past their grace period.
     pub(super) is_in_force: AtomicBool,
+    /// See [`vigil_fate::former::FormerLogs::have_events`]; as of the last pass.
+    pub(super) has_former_events: AtomicBool,
     /// Raised when something changes that may affect what can be dropped.
     changed: Signal,
     /// A truncation failed or has an unknown outcome, so all must be proposed again.

@@ -202,7 +202,9 @@ impl Worker for Watcher {
         self.privacy.fetch_missed_filters(&mut self.answered).await;
         let kept = self.privacy.trusted_filters(&mut self.answered);
         self.privacy.search_due(&kept, &mut self.schedule).await;
-        self.privacy.queries.cold_storage.keep_on_disk_after(self.schedule.searched_up_to());
+        let has_new_filter = all(&self.privacy.notes).len() > kept.len();
+        let searched_up_to = if has_new_filter { 0 } else { self.schedule.searched_up_to() };
+        self.privacy.queries.cold_storage.keep_on_disk_after(searched_up_to);
         // Searches may be slow, so a whole pause follows them.
         Ok(if self.schedule.is_empty() { Next::Poll(EVERY) } else { Next::After(EVERY) })
     }

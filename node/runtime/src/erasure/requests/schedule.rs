@@ -22,6 +22,9 @@ const PAUSE_MAX: Duration = Duration::from_secs(60 * 60);
 /// After this long without a hit, the pause is reset to zero.
 const QUIET: Duration = Duration::from_secs(2 * 60 * 60);
 
+/// For how long incomplete searches keep events from leaving the disk.
+const RELEASE_AFTER: Duration = Duration::from_secs(24 * 60 * 60);
+
 /// The outcome of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Search {
@@ -104,8 +107,11 @@ impl Schedule {
 
     pub(super) fn searched(&mut self, request: &RequestId, search: Search, now: Instant) {
         let Some(filter) = self.filters.get_mut(request) else { return };
-        // Also after an incomplete one, which may recur until the window ends.
-        filter.searched_up_to = self.seen;
+        // A search may stay incomplete until the window ends, and must not fill the disk meanwhile.
+        let is_given_up = filter.hits.is_some_and(|hits| now - hits.first > RELEASE_AFTER);
+        if search != Search::Incomplete || is_given_up {
+            filter.searched_up_to = self.seen;
+        }
         if search != Search::Incomplete {
             filter.unsearched = None;
         }

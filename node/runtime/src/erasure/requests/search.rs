@@ -271,7 +271,11 @@ impl Privacy {
             EncryptedFilter::read(request, search, &*self.queries.store)?
         };
         let filter = encrypted.decrypt(request)?;
-        if let Some(late) = LateFilter::of_search(&filter, encrypted, search.classes)
+        let late = LateFilter::of_search(&filter, encrypted, search.classes);
+        if late.is_some() && LateFilter::until(&self.notes, request).is_none() {
+            self.queries.cold_storage.keep_on_disk_after(0);
+        }
+        if let Some(late) = late
             && let Err(error) = late.keep_received(&self.notes, request)
         {
             tracing::debug!(%request, %error, "cannot keep the filter for late events; retrying");

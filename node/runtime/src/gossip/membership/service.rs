@@ -35,6 +35,7 @@ use crate::base::writing::admin::{Admin, failure};
 use crate::base::writing::message::Denied;
 use crate::crdt::cold_storage::ColdStorage;
 use crate::crdt::erased::late_filters;
+use crate::crdt::retention::end_holds;
 use crate::gossip::replication::addresses::reachable;
 use crate::gossip::replication::copies::Copies;
 
@@ -384,6 +385,7 @@ impl Membership {
                 hint,
             ));
         }
+        end_holds(&control, &self.data_dir).iter().for_each(|warning| add_warning(&mut handover, warning));
         retire_identity(&self.data_dir)
             .map_err(|error| fail(FailureKind::Internal, "not_written", &error.to_string(), "free some space"))?;
         self.restart();
@@ -424,5 +426,8 @@ fn warn_of_ended_duties(handover: &mut Handover, control: &Control, member: &Nod
     }
     if control.cold_objects().any(|object| object.log.node == *member) {
         add_warning(handover, OBJECTS_STAY);
+    }
+    if control.may_quarantine(member) {
+        add_warning(handover, "any events in its quarantine files or from a former cluster stay on its disk alone");
     }
 }

@@ -4,7 +4,7 @@
 //! written to this node's log as new ones, with their times and fields, and replicate like any others. A control record
 //! names the originals, so that no import stores them a second time, and no member keeps them beside their copies.
 //!
-//! A body that another member still holds is left to [`vigil_fate::reopening`].
+//! A body that another member still keeps is left to [`vigil_fate::reopening`].
 
 pub(super) mod turns;
 
@@ -81,6 +81,7 @@ impl Recovery {
             for (absence, events) in self.absences(class, copies).await?.into_iter().zip(events) {
                 match absence {
                     None | Some(Absence::Erased) => done.recovered_before += events,
+                    Some(Absence::Unreachable(_)) if self.is_any_member_away() => done.undecided_events += events,
                     Some(_) => done.deleted_again += events,
                 }
             }
@@ -126,6 +127,18 @@ impl Recovery {
         size.saturating_sub(stored.values().sum())
     }
 
+    fn is_any_member_away(&self) -> bool {
+        let BackupService { members, rows, .. } = &self.service;
+        members.snapshot().active_members().any(|member| *member != members.me() && !rows.is_reachable(member))
+    }
+
+    /// Whether all other members are edge nodes, which drop what they have delivered once.
+    fn is_only_keeper(&self) -> bool {
+        let control = self.service.members.snapshot();
+        let is_edge = |member| control.storage_policy(member).is_some_and(|policy| policy.relies_on_copies);
+        control.active_members().all(|member| (*member == self.service.members.me()) != is_edge(member))
+    }
+
     /// Says for each body why no member sends it; `None` if one does.
     async fn absences(&self, class: Class, blocks: Vec<BlockId>) -> Result<Vec<Option<Absence>>, ClusterFailure> {
         let reader = self.service.reader.clone();
@@ -140,6 +153,7 @@ impl Recovery {
     async fn locate(&self, deleted: Vec<DeletedBody>) -> Result<Located, ClusterFailure> {
         let mut located = Located::default();
         let Some(class) = deleted.first().map(|first| first.digest.class) else { return Ok(located) };
+        let is_only_keeper = self.is_only_keeper();
         let absences = self.absences(class, deleted.iter().map(|it| (it.log, it.seq)).collect()).await?;
         for (deleted, absence) in deleted.into_iter().zip(absences) {
             let is_in_archive = deleted.body.is_some();
@@ -150,6 +164,7 @@ impl Recovery {
                     false => located.absent.push(deleted),
                 },
                 Some(Absence::Unreachable(_)) => located.undecided.push(deleted),
+                None if is_in_archive && is_only_keeper => located.gone.push(deleted),
                 None if is_in_archive => located.elsewhere.push(deleted),
                 Some(Absence::Erased) | None => {}
             }

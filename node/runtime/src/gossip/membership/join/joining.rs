@@ -386,7 +386,8 @@ impl Joining {
         if home.cluster != self.identity.home.cluster {
             let filters = forget_late_filters(&self.data_dir).map_err(|error| failed(error.to_string()))?;
             let late = (filters > 0).then(|| LATE_FILTERS.to_owned());
-            let warnings = [warning, late, erasures::warning(&self.members)].into_iter().flatten();
+            let holds = crate::crdt::retention::end_holds(&self.members.snapshot(), &self.data_dir);
+            let warnings = [warning, late, holds, erasures::warning(&self.members)].into_iter().flatten();
             warning = warnings.reduce(|all, next| format!("{all}; {next}"));
         }
         home.save(&self.data_dir).map_err(|error| failed(error.to_string()))?;
