@@ -3655,7 +3655,7 @@ export type RestrictedStatus = {
 /** `GET /v1/privacy/retention` */
 export type Retention = {
   /** `archive.keep` in seconds, if it is set: the age at which events in cold storage are deleted on all members. */
-  archive_keep_s?: number | null;
+  archive_keep_s?: number;
   /** Retention status of each class. */
   classes: ClassRetention[];
   /** The rule for downsampling metrics, if there is one. */
