@@ -51,6 +51,13 @@ pub type PossibleHolders = BTreeMap<(LogId, Class), BTreeSet<NodeId>>;
 #[derive(Clone, Default)]
 pub struct Floors(BTreeMap<(LogId, Class, NodeId), u64>);
 
+/// Whether a member would fetch bodies again that it has deleted.
+#[derive(Clone, Copy)]
+pub(crate) enum Deletions {
+    Final,
+    Revocable,
+}
+
 impl Floors {
     pub fn look_up(node: &Node, holders: &PossibleHolders) -> Floors {
         let mut floors = BTreeMap::new();
@@ -147,15 +154,20 @@ impl Memory {
         ranges::normalise(of_members.flatten().cloned().collect())
     }
 
-    /// Returns those of the seqs that all of these members have deleted on purpose. One that only lacks a body may have
-    /// lost it, or may still get it.
-    pub(crate) fn deleted_by_all(&self, log: LogId, class: Class, seqs: &Ranges, members: &[NodeId]) -> Ranges {
-        members.iter().fold(seqs.clone(), |seqs, member| {
-            let floor = self.floors.0.get(&(log, class, *member)).copied().unwrap_or(0);
-            let answered = self.deleted_by.get(&(log, class)).and_then(|members| members.get(member));
-            let above_floor = answered.map(|deleted| ranges::common(&seqs, deleted)).unwrap_or_default();
-            ranges::union(&ranges::clip(&seqs, 0..floor), &above_floor)
-        })
+    /// Returns the seqs that a member has deleted on purpose, and that cannot come back to it. One that only lacks a body
+    /// may have lost it, or may still get it.
+    ///
+    /// An answer is not repeated once it has settled a doubt, so it counts only for bodies that no member could supply.
+    pub(crate) fn deleted_for_good(&self, log: LogId, class: Class, member: NodeId, deletions: Deletions) -> Ranges {
+        let floor = self.floors.0.get(&(log, class, member)).copied().unwrap_or(0);
+        let reported = Vec::from_iter((floor > 0).then_some(0..floor));
+        let answered = self.deleted_by.get(&(log, class)).and_then(|members| members.get(&member));
+        let deleted = ranges::union(&reported, answered.map_or(&[], Vec::as_slice));
+        let unheld = ranges::common(&deleted, self.unheld_seqs(log, class));
+        match deletions {
+            Deletions::Final => ranges::union(&reported, &unheld),
+            Deletions::Revocable => unheld,
+        }
     }
 }
 

@@ -156,7 +156,9 @@ impl Cluster<'_> {
                     deleted.iter().try_for_each(|seqs| self.check_dropped(who, &log, class, seqs.clone()))?;
                 }
                 self.stats.retired += 1;
-                self.promises.note_expired(&log, class, &deleted);
+                // An age also ends the bodies that had been handed over.
+                let ended = if why == RetireWhy::Age { ranges::common(&seqs, &after) } else { deleted };
+                self.promises.note_expired(&log, class, &ended);
             }
             RetireWhy::Age => self.check_expired(who, &log, class, &seqs, &after)?,
             RetireWhy::HandedOver => self.check_handed_over(who, &log, class, &ranges::subtract(&after, &before))?,

@@ -12,6 +12,7 @@ use vigil_model::{Class, LogId, NodeId, Timestamp};
 
 use super::{Deleted, Fate, Portion, Replica};
 use crate::bodies::may_list_body;
+use crate::memory::Deletions;
 
 /// The longest part whose headers are read to see whether it has a body at all.
 const EMPTY_BLOCKS_MAX: u64 = 256;
@@ -93,7 +94,7 @@ impl Replica<'_> {
         add(settled, Fate::Expired, &[], false);
         for Part { mut seqs, facts } in parts {
             let mut holders = judge.holders(&facts);
-            let gone = self.memory.deleted_by_all(log, class, &seqs, &holders);
+            let gone = judge.deleted_by_all(&holders, &seqs, &facts);
             if gone == seqs {
                 holders.clear();
             } else if judge.fate(&facts, &[]) == Fate::Expired {
@@ -243,6 +244,21 @@ impl Judge<'_> {
     fn holders(&self, facts: &Facts) -> Vec<NodeId> {
         let Replica { control, me, .. } = self.replica;
         control.active_members().copied().filter(|member| *member != me && self.may_hold(member, facts)).collect()
+    }
+
+    /// Returns those of the seqs that all of these members have deleted for good.
+    fn deleted_by_all(&self, members: &[NodeId], seqs: &Ranges, facts: &Facts) -> Ranges {
+        members.iter().fold(seqs.clone(), |seqs, member| {
+            let deletions = self.deletions_of(member, facts);
+            ranges::common(&seqs, &self.replica.memory.deleted_for_good(self.log, self.class, *member, deletions))
+        })
+    }
+
+    /// A member without limits fetches again what its rules would keep; see [`crate::reopening`].
+    fn deletions_of(&self, member: &NodeId, facts: &Facts) -> Deletions {
+        let keeps_copies = self.policy_of(member).is_none_or(|policy| policy.keeps_copies(self.class));
+        let has_expired = facts.is_marked || self.is_past_age_on(member, facts.aged_from);
+        if *member != self.log.node && keeps_copies && !has_expired { Deletions::Revocable } else { Deletions::Final }
     }
 
     /// An event has expired on a member once its author's rule or the member's own rule says so, even if the next

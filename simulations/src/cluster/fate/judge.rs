@@ -2,8 +2,7 @@
 //! with the product.
 //!
 //! A member is judged by its own clock, and by the holds, marks and declarations that have reached it. Not verified: bodies
-//! that come back after no member had them unexpired, as with a restored disk or a longer age, and keep rules across members once a
-//! clock has been set.
+//! that come back after no member had them, as with a restored disk, and keep rules across members once a clock has been set.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -37,7 +36,7 @@ struct Body {
     sealed: Timestamp,
     /// The time and the case of each event.
     events: Vec<(Timestamp, String)>,
-    /// Whether somebody has asked all members while none had it, or it has come back after expiring everywhere.
+    /// Whether somebody has asked all members while none had it.
     has_vanished: Cell<bool>,
 }
 
@@ -92,6 +91,11 @@ impl Body {
     fn is_stored_on(&self, process: &Process) -> bool {
         let head = process.store.log_head(&self.log);
         head.is_some_and(|head| self.seq <= head.seq && !self.is_in(&head.absent_seqs(self.class)))
+    }
+
+    /// Whether a process has told its store to delete it.
+    fn is_leaving(&self, process: &Process) -> bool {
+        process.retiring.as_ref().is_some_and(|it| (it.log, it.class) == (self.log, self.class) && self.is_in(&it.seqs))
     }
 
     /// Whether a hold covers one of its events, apart from those at the `ignored` offsets.
@@ -208,15 +212,6 @@ impl Cluster<'_> {
         }
     }
 
-    /// Notes which of the bodies that a process is about to fetch again have expired wherever they still are.
-    pub(super) fn note_expired_everywhere(&self, wanted: &BodyRanges) {
-        for body in self.promises.sealed.within(wanted.log, wanted.class, &wanted.seqs) {
-            let is_live = |member: &Process| body.is_stored_on(member) && self.why_live(member, member, body).is_some();
-            let mut members = self.sites.iter().filter_map(|site| site.process.as_ref());
-            body.has_vanished.set(body.has_vanished.get() || !members.any(is_live));
-        }
-    }
-
     /// Checks that a member takes no body for expired whose events another member would return.
     pub(super) fn check_nothing_live_is_expired(&mut self, who: ProcessId) -> CheckResult {
         if !self.sites[who.site].counts() {
@@ -230,7 +225,8 @@ impl Cluster<'_> {
         for class in JUDGED {
             for Portion { log, seqs, fate, deleted } in process.replica(now).fates(class, &TimeRange::ALL).portions {
                 for body in self.promises.sealed.within(log, class, &seqs).filter(|body| !body.has_vanished.get()) {
-                    let mut holders = others.iter().filter(|(_, other)| body.is_stored_on(other));
+                    let stays_on = |other: &Process| body.is_stored_on(other) && !body.is_leaving(other);
+                    let mut holders = others.iter().filter(|(_, other)| stays_on(other));
                     let Some((holder, why)) =
                         holders.find_map(|(site, it)| Some((site, self.why_live(process, it, body)?)))
                     else {

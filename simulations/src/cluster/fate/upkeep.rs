@@ -135,6 +135,7 @@ impl Cluster<'_> {
         let process = self.running(who);
         for bodies in process.replica(now).awaited(|author: &NodeId| process.node.gossip().fetches(author)) {
             let Some(unheld) = self.unheld(who, &bodies) else { continue };
+            self.note_vanished(who, &bodies);
             let replica = self.running(who).replica(now);
             let seqs = replica.to_give_up(bodies.log, bodies.class, &unheld);
             if !seqs.is_empty() {
@@ -244,7 +245,6 @@ impl Cluster<'_> {
         let reopening = Reopening { store: &process.store, control: process.node.control(), rules, now };
         let candidates = if self.has(Mutant::FinalDeletions) { Vec::new() } else { reopening.candidates() };
         let available = available(&process.node, candidates);
-        available.iter().for_each(|bodies| self.note_expired_everywhere(bodies));
         let confirm = |bodies: &BodyRanges| Input::Gossip(vigil_gossip::Event::Confirm { log: bodies.log });
         let chosen = reopening.choose(&available, &mut OldBodies::default());
         available.iter().map(confirm).chain([Input::Reopen(chosen)]).collect()
