@@ -32,7 +32,7 @@ pub(crate) struct Segments(BTreeMap<u64, Segment>);
 #[derive(Clone)]
 pub(crate) struct Segment {
     seqs: Range<u64>,
-    counts: Counts,
+    holdings: Holdings,
     /// Totals of the stored bodies.
     pub(crate) stored: Amount,
     /// The earliest event time in a stored body.
@@ -48,12 +48,12 @@ pub(crate) struct Segment {
     protected: BTreeMap<u64, Protection>,
 }
 
-/// Numbers of seqs in a segment. Any change to its bodies changes one of them.
-#[derive(Clone, Copy, PartialEq, Eq)]
-struct Counts {
-    finished: u64,
-    dropped: u64,
-    missing: u64,
+/// Which of the seqs in a segment are in each state. Their numbers would not do: one body may arrive while another is found missing.
+#[derive(Clone, PartialEq, Eq)]
+struct Holdings {
+    finished: Ranges,
+    dropped: Ranges,
+    missing: Ranges,
 }
 
 /// What a survey of one of this node's own logs needs in order to announce the expiry of bodies that are dropped already.
@@ -109,13 +109,13 @@ pub(crate) struct LogSurvey<'a> {
 
 impl Segment {
     pub(crate) fn has_missing(&self) -> bool {
-        self.counts.missing > 0
+        !self.holdings.missing.is_empty()
     }
 
-    /// Forgets the protections that must be checked again, given the present `counts`. Returns whether there were any.
-    fn drop_outdated_protections(&mut self, counts: Counts, now: Timestamp) -> bool {
+    /// Forgets the protections that must be checked again, given the present `holdings`. Returns whether there were any.
+    fn drop_outdated_protections(&mut self, holdings: &Holdings, now: Timestamp) -> bool {
         // A body that has arrived may turn out not to match the guard that protected it while it was missing.
-        let has_same_missing = self.counts.missing == counts.missing;
+        let has_same_missing = self.holdings.missing == holdings.missing;
         let before = self.protected.len();
         self.protected.retain(|_, protection| protection.until > now && (protection.was_read || has_same_missing));
         self.protected.len() < before
@@ -213,12 +213,12 @@ impl LogSurvey<'_> {
 
     /// Returns the summary of a segment, which is made anew if its bodies have changed.
     pub(crate) fn summary(&mut self, seqs: &Range<u64>) -> &Segment {
-        let counts = self.counts(seqs);
+        let holdings = self.holdings(seqs);
         let now = self.guards.now();
         let is_current = match self.segments.0.get_mut(&seqs.start) {
             Some(segment) => {
-                let lost_protection = segment.drop_outdated_protections(counts, now);
-                !lost_protection && segment.seqs == *seqs && segment.counts == counts
+                let lost_protection = segment.drop_outdated_protections(&holdings, now);
+                !lost_protection && segment.seqs == *seqs && segment.holdings == holdings
             }
             None => false,
         };
@@ -229,9 +229,9 @@ impl LogSurvey<'_> {
         &self.segments.0[&seqs.start]
     }
 
-    fn counts(&self, seqs: &Range<u64>) -> Counts {
-        let count = |all: &[Range<u64>]| ranges::count(&ranges::clip(ranges::overlapping(all, seqs), seqs.clone()));
-        Counts { finished: count(&self.finished), dropped: count(&self.dropped), missing: count(self.missing()) }
+    fn holdings(&self, seqs: &Range<u64>) -> Holdings {
+        let within = |all: &[Range<u64>]| ranges::clip(ranges::overlapping(all, seqs), seqs.clone());
+        Holdings { finished: within(&self.finished), dropped: within(&self.dropped), missing: within(self.missing()) }
     }
 
     fn missing(&self) -> &[Range<u64>] {
@@ -271,7 +271,7 @@ impl LogSurvey<'_> {
         stored().for_each(|body| total.add(body.stored()));
         let segment = Segment {
             seqs: seqs.clone(),
-            counts: self.counts(seqs),
+            holdings: self.holdings(seqs),
             stored: total,
             first: stored().map(|body| body.info.first).min().unwrap_or(Timestamp::MAX),
             oldest_unprotected: unprotected.map(|body| body.info.aged_from()).min().unwrap_or(Timestamp::MAX),
