@@ -107,9 +107,10 @@ impl Setup {
         blocks.set_block_cache(&self.cache);
         blocks.set_block_size(16 << 10);
         blocks.set_cache_index_and_filter_blocks(true);
-        let mut options = DbOptions::default();
+        // The binding has no setters for the options that are given as strings. This one takes the blocks of deleted files
+        // out of the cache, which they would otherwise fill even in a store that stays small.
+        let mut options = DbOptions::default().get_options_from_string("uncache_aggressiveness=10000")?;
         if is_split_by_log(table) {
-            // The binding has no setter for this.
             let split = format!("sst_partitioner_factory={{id=SstPartitionerFixedPrefixFactory;length={LOG_BYTES}}}");
             options = options.get_options_from_string(split)?;
             // Every merge into packs rewrites the last file of each log, so files grow only with the store: to 64 MiB
