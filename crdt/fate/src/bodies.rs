@@ -65,6 +65,18 @@ impl BodyInfo {
     }
 }
 
+/// Whether a body within `seqs` ages from `time` or later. The latest ones are looked at first.
+pub(crate) fn has_body_from(
+    store: &dyn LogStore,
+    head: &LogHead,
+    class: Class,
+    seqs: Range<u64>,
+    time: Timestamp,
+) -> bool {
+    let seqs = seqs.start..seqs.end.min(head.seq + 1);
+    seqs.rev().filter_map(|seq| BodyInfo::read(store, head, class, seq)).any(|body| body.aged_from() >= time)
+}
+
 /// A paging iterator over bodies.
 pub struct Bodies<'a> {
     store: &'a dyn LogStore,

@@ -12,7 +12,7 @@ use vigil_model::ranges::{self, Ranges};
 use vigil_model::{BlockRef, Class, ClassSet, LogId, NodeId, Timestamp};
 use vigil_node::Node;
 
-use crate::bodies::{Bodies, BodyInfo, floor, may_list_body};
+use crate::bodies::{Bodies, BodyInfo, floor, has_body_from, may_list_body};
 use crate::legal_holds::LegalHolds;
 use crate::numberings::{NUMBERING_TIME_MAX, Numberings};
 use crate::rules::Rules;
@@ -124,13 +124,12 @@ impl<'a> ColdView<'a> {
     /// Whether an object whose blocks have expired has events that the configured ages would keep, and that were not
     /// recovered. Somebody has then put it back, after a wrong age.
     pub fn is_put_back(&self, log: &LogId, class: Class, seqs: Range<u64>, ages: [Option<Duration>; 2]) -> bool {
-        let last = self.store.log_number(log).map(|log| BlockRef { log, seq: seqs.end.saturating_sub(1) });
-        let last = last.and_then(|last| BodyInfo::of(&self.store.header(last).ok()??.header, class));
+        let Some(head) = self.store.log_head(log) else { return false };
         let kept_from = ages.into_iter().flatten().min().map_or(Timestamp::MIN, |age| self.now.minus(age));
+        let unrecovered = ranges::subtract(std::slice::from_ref(&seqs), self.control.recovered(log, class));
         matches!(class, Class::Logs | Class::Traces)
             && self.control.has_expired(log, class, &seqs)
-            && last.is_some_and(|last| last.aged_from() >= kept_from)
-            && !ranges::touches(self.control.recovered(log, class), &seqs)
+            && unrecovered.into_iter().any(|seqs| has_body_from(self.store, &head, class, seqs, kept_from))
     }
 
     /// Returns the objects whose bodies are old enough to leave the disk; `None` if no stored body would go.

@@ -17,8 +17,8 @@ use vigil_node::{BodyRanges, Node};
 use crate::bodies::BodyInfo;
 use crate::rules::Rules;
 
-/// Headers of one log that are read at a time. The next call goes on from there.
-const HEADERS_MAX: usize = 4_096;
+/// Bodies of one log that are looked at at a time. The next call goes on from there.
+const BODIES_MAX: usize = 4_096;
 
 /// The deleted bodies that were found to be too old, so that their headers are read only once.
 #[derive(Default)]
@@ -94,11 +94,15 @@ impl Reopening<'_> {
         let known_old = known_old.map(|old| old.seqs).unwrap_or_default();
         // Descending, each with the time from which its body ages.
         let mut spans: Vec<(Range<u64>, Timestamp)> = Vec::new();
-        for (read, seq) in ranges::subtract(seqs, &known_old).into_iter().flatten().rev().enumerate() {
-            let Ok(Some(signed)) = self.store.header(BlockRef { log: number, seq }) else { break };
+        for seq in ranges::subtract(seqs, &known_old).into_iter().flatten().rev() {
+            // No body can be verified without its header. A later call finds one that has been repaired.
+            let Ok(header) = self.store.header(BlockRef { log: number, seq }) else { continue };
+            // The earlier ones are pruned.
+            let Some(signed) = header else { break };
+            let is_full = spans.len() >= BODIES_MAX;
             match (BodyInfo::of(&signed.header, class), spans.last_mut()) {
                 (None, Some((next, _))) if next.start == seq + 1 => next.start = seq,
-                _ if read >= HEADERS_MAX => break,
+                _ if is_full => break,
                 (Some(body), _) => spans.push((seq..seq + 1, body.aged_from())),
                 (None, _) => {}
             }

@@ -94,6 +94,8 @@ pub(crate) struct Process {
     pub(crate) erasing: Option<(RequestId, Vec<Target>)>,
     /// The bodies that the shell is about to retire.
     pub(crate) retiring: Option<crate::cluster::retiring::Retirement>,
+    /// The bodies of confirmed handovers that the store has failed to delete. The node tries again until they are gone.
+    pub(crate) handing_over: BTreeMap<(LogId, Class), Vec<Range<u64>>>,
     pub(crate) reopening: Option<vigil_node::BodyRanges>,
     pub(crate) purging: Vec<(LogId, Class, Range<u64>)>,
     /// Erased events whose bytes may still be in files, and those that this process has purged.
@@ -135,6 +137,7 @@ impl Process {
             checking: BTreeMap::new(),
             erasing: None,
             retiring: None,
+            handing_over: BTreeMap::new(),
             reopening: None,
             purging: Vec::new(),
             unscoured: BTreeSet::new(),

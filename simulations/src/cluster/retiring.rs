@@ -146,6 +146,9 @@ impl Cluster<'_> {
         };
         let retired = process.store.retire(&log, class, &seqs, deletion).ok();
         let after = dropped(process).unwrap_or_default();
+        if why == RetireWhy::HandedOver {
+            process.handing_over.insert((log, class), ranges::subtract(&seqs, &after));
+        }
         match why {
             // They were judged when they were chosen.
             _ if self.plan.has_fate() && why != RetireWhy::HandedOver => {
@@ -157,7 +160,8 @@ impl Cluster<'_> {
                 }
                 self.stats.retired += 1;
                 // An age also ends the bodies that had been handed over.
-                let ended = if why == RetireWhy::Age { ranges::common(&seqs, &after) } else { deleted };
+                let spanned = if why == RetireWhy::Age { ranges::common(&seqs, &before) } else { Vec::new() };
+                let ended = ranges::union(&deleted, &self.due_among(who, log, class, &spanned));
                 self.promises.note_expired(&log, class, &ended);
             }
             RetireWhy::Age => self.check_expired(who, &log, class, &seqs, &after)?,

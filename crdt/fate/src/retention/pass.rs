@@ -212,6 +212,7 @@ impl<'a> RetentionPass<'a> {
             }
             let mut log = survey.open(self.store, self.guards, head, class, own);
             let mut expired = plan::expired(&mut log, cutoff, &due, GuardCheck::Full, self.is_stopping);
+            expired.spare_early(&log, cutoff, &ranges::union(&due, &marked));
             self.add_recovered(head, class, &mut expired);
             let outlived = self.outlived(&mut log);
             plans.push(LogPlan { log, expired, outlived, oversize: Selection::default(), early: Selection::default() });

@@ -8,6 +8,7 @@ use vigil_model::Timestamp;
 use vigil_model::ranges::{self, Ranges};
 
 use super::survey::{Amount, Body, LogSurvey, Presence, Segment};
+use crate::bodies::has_body_from;
 use crate::numberings::NUMBERING_TIME_MAX;
 
 /// An expired body waits for an earlier one that expires within this time, or a tenth of the age if that is less.
@@ -27,6 +28,15 @@ pub(crate) struct Selection {
 }
 
 impl Selection {
+    /// Leaves out the bodies that went early and have not expired. A range may span them, but they would then count as deleted
+    /// by a rule, and the loss of their copies as their expiry.
+    pub(crate) fn spare_early(&mut self, log: &LogSurvey<'_>, cutoff: Cutoff, marked: &[Range<u64>]) {
+        let Some(dropped) = log.head.dropped.get(&log.class) else { return };
+        let mut young = ranges::subtract(&ranges::common(&self.seqs, &dropped.early()), marked);
+        young.retain(|seqs| has_body_from(log.store, log.head, log.class, seqs.clone(), cutoff.before));
+        self.seqs = ranges::subtract(&self.seqs, &young);
+    }
+
     fn keep(&mut self, seq: u64) {
         self.start = seq + 1;
     }

@@ -92,7 +92,7 @@ pub(crate) enum Presence {
 
 /// One class of one log during a pass.
 pub(crate) struct LogSurvey<'a> {
-    store: &'a dyn LogStore,
+    pub(crate) store: &'a dyn LogStore,
     guards: &'a Guards,
     pub(crate) head: &'a LogHead,
     pub(crate) class: Class,

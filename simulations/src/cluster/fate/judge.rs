@@ -93,9 +93,11 @@ impl Body {
         head.is_some_and(|head| self.seq <= head.seq && !self.is_in(&head.absent_seqs(self.class)))
     }
 
-    /// Whether a process has told its store to delete it.
+    /// Whether a process has told its store to delete it, and will not take that back.
     fn is_leaving(&self, process: &Process) -> bool {
-        process.retiring.as_ref().is_some_and(|it| (it.log, it.class) == (self.log, self.class) && self.is_in(&it.seqs))
+        let key = (self.log, self.class);
+        process.retiring.as_ref().is_some_and(|it| (it.log, it.class) == key && self.is_in(&it.seqs))
+            || process.handing_over.get(&key).is_some_and(|seqs| self.is_in(seqs))
     }
 
     /// Whether a hold covers one of its events, apart from those at the `ignored` offsets.
@@ -157,6 +159,15 @@ impl Cluster<'_> {
             ensure(is_due || !(is_stored || gets_mark), "no body goes before its time", what)?;
         }
         Ok(())
+    }
+
+    /// Returns those of the seqs whose bodies are marked or past the age of a process.
+    pub(crate) fn due_among(&self, who: ProcessId, log: LogId, class: Class, seqs: &[Range<u64>]) -> Ranges {
+        let control = self.running(who).node.control();
+        let age = age_of(&self.upkeep(who.site).rules, class);
+        let is_due = |body: &&Body| body.is_marked(control) || body.is_older_than(age, self.retention_time(who.site));
+        let due = self.promises.sealed.within(log, class, seqs).filter(is_due);
+        ranges::normalise(due.map(|body| body.seq..body.seq + 1).collect())
     }
 
     /// Whether a member's age has expired a body, or the member has deleted it and fetches nothing again.

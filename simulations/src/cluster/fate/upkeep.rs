@@ -135,11 +135,12 @@ impl Cluster<'_> {
         let process = self.running(who);
         for bodies in process.replica(now).awaited(|author: &NodeId| process.node.gossip().fetches(author)) {
             let Some(unheld) = self.unheld(who, &bodies) else { continue };
-            self.note_vanished(who, &bodies);
             let replica = self.running(who).replica(now);
             let seqs = replica.to_give_up(bodies.log, bodies.class, &unheld);
             if !seqs.is_empty() {
-                self.propose(who, replica.why_given_up(&bodies.log), BodyRanges { seqs, ..bodies })?;
+                let given_up = BodyRanges { seqs, ..bodies };
+                self.note_vanished(who, &given_up);
+                self.propose(who, replica.why_given_up(&given_up.log), given_up)?;
             }
         }
         Ok(())

@@ -68,7 +68,8 @@ fn expire(store: &MemoryStore, survey: &mut Survey, cutoff: Cutoff, now: Timesta
     let guards = guards(now);
     let head = head(store);
     let mut log = survey.open(store, &guards, &head, Class::Logs, None);
-    let selection = expired(&mut log, cutoff, &[], GuardCheck::Full, &|| false);
+    let mut selection = expired(&mut log, cutoff, &[], GuardCheck::Full, &|| false);
+    selection.spare_early(&log, cutoff, &[]);
     survey.close(log);
     selection
 }
@@ -124,4 +125,15 @@ fn an_expired_body_waits_only_for_one_that_expires_soon() {
     let (store, now) = stored(&[block(950), block(2_000), block(2_000), block(500), block(2_000)]);
     let selection = expire(&store, &mut Survey::default(), Cutoff::of(Duration::from_secs(1_000), now), now);
     assert_eq!(selection.seqs, std::slice::from_ref(&(4..5)));
+}
+
+#[test]
+fn bodies_that_went_early_do_not_expire_with_an_older_one_after_them() {
+    let block = |age_s| Block { age_s, is_kept: false };
+    for (age_s, expected) in [(10, 2..3), (2_000, 0..3)] {
+        let (store, now) = stored(&[block(age_s), block(2_000), block(2_000)]);
+        store.retire(&head(&store).log, Class::Logs, std::slice::from_ref(&(0..2)), Deletion::Early).expect("healthy");
+        let selection = expire(&store, &mut Survey::default(), Cutoff::of(Duration::from_secs(1_000), now), now);
+        assert_eq!(selection.seqs, [expected]);
+    }
 }

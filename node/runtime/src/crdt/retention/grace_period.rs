@@ -17,7 +17,8 @@ pub(crate) fn end_holds(control: &Control, data_dir: &Path) -> Option<String> {
     }
     GracePeriod::open(data_dir.join(RETENTION_RULES_FILE)).forget();
     let warning = format!(
-        "the legal holds {} no longer protect this node's events; place them again before retention.grace has passed",
+        "the legal holds {} no longer protect this node's events; place them again before retention.grace has passed, \
+         and at once if retention.free_disk is short of space",
         names.join(", ")
     );
     tracing::warn!("{warning}");

@@ -46,6 +46,8 @@ struct Filter {
     /// The last local sequence number that a search has covered.
     searched_up_to: u64,
     hits: Option<Hits>,
+    /// When the first of the searches ended that have all been incomplete since.
+    incomplete_since: Option<Instant>,
 }
 
 /// A series of searches that found events or were incomplete.
@@ -68,7 +70,7 @@ impl Schedule {
     pub(super) fn advance(&mut self, durable: u64, kept: impl Iterator<Item = RequestId>) -> Range<u64> {
         let mut known = std::mem::take(&mut self.filters);
         let after = if known.is_empty() { durable } else { self.seen };
-        let new = || Filter { unsearched: Some(TimeRange::ALL), searched_up_to: 0, hits: None };
+        let new = || Filter { unsearched: Some(TimeRange::ALL), searched_up_to: 0, hits: None, incomplete_since: None };
         self.filters = kept.map(|id| (id, known.remove(&id).unwrap_or_else(new))).collect();
         let up_to_date = self.filters.values_mut().filter(|filter| filter.unsearched.is_none());
         up_to_date.for_each(|filter| filter.searched_up_to = self.seen);
@@ -107,8 +109,9 @@ impl Schedule {
 
     pub(super) fn searched(&mut self, request: &RequestId, search: Search, now: Instant) {
         let Some(filter) = self.filters.get_mut(request) else { return };
+        filter.incomplete_since = (search == Search::Incomplete).then(|| filter.incomplete_since.unwrap_or(now));
         // A search may stay incomplete until the window ends, and must not fill the disk meanwhile.
-        let is_given_up = filter.hits.is_some_and(|hits| now - hits.first > RELEASE_AFTER);
+        let is_given_up = filter.incomplete_since.is_some_and(|since| now - since > RELEASE_AFTER);
         if search != Search::Incomplete || is_given_up {
             filter.searched_up_to = self.seen;
         }
@@ -153,6 +156,20 @@ mod tests {
 
     fn times(from: u64, to: u64) -> TimeRange {
         TimeRange { from: Timestamp(from as i64), to: Timestamp(to as i64) }
+    }
+
+    #[test]
+    fn events_are_released_unsearched_only_after_a_day_of_incomplete_searches() {
+        let mut schedule = Schedule::default();
+        let start = Instant::now();
+        schedule.advance(9, [REQUEST].into_iter());
+        schedule.searched(&REQUEST, Search::Found, start);
+        schedule.advance(12, [REQUEST].into_iter());
+        schedule.arrived(Some(times(0, 1)));
+        for (hours, released) in [(48, 9), (72, 9), (73, 12)] {
+            schedule.searched(&REQUEST, Search::Incomplete, start + Duration::from_hours(hours));
+            assert_eq!(schedule.searched_up_to(), released, "after {hours} hours");
+        }
     }
 
     #[test]
