@@ -1,6 +1,6 @@
 //! The encoding of keys and rows, shared by all stores.
 //!
-//! This is store format 9. The layout is the same in memory and in RocksDB, where each table is a column family.
+//! This is store format 10. The layout is the same in memory and in RocksDB, where each table is a column family.
 //! Numbers in keys are big-endian, so that byte order equals numeric order; numbers in rows are little-endian. Every
 //! row except a body starts with a checksum: the first 8 bytes of the BLAKE3 hash of `table name ‖ key ‖ row`. This
 //! also detects a row under the wrong key.
@@ -85,7 +85,9 @@
 //!
 //! # Older formats
 //!
-//! - Format 8: no waivers, and packs without summaries. An older version must not open format 9: it would take the
+//! - Format 9: packs keep the ids within texts as ordinary variables. An older version must not open format 10: it would take
+//!   the new packs for damaged ones.
+//! - Format 8: also no waivers, and packs without summaries. An older version must not open format 9: it would take the
 //!   summaries of waivers and the new packs for damaged ones.
 //! - Format 7: also no pruned headers. An older version must not open format 8: it would take them for damaged ones.
 //! - Format 6: also, a pack is one piece in one row. An older version must not open format 7: it would take the new packs for

@@ -21,7 +21,7 @@ use crate::stored::Layout;
 
 /// Version of the layout of tables, keys and rows (`rows.rs`). Incremented when an older program would misread
 /// what a newer one wrote. Older stores are upgraded when opened.
-pub const STORE_FORMAT: u32 = 9;
+pub const STORE_FORMAT: u32 = 10;
 
 /// A body in its stored form ([`crate::stored`]). Produced by [`LogStore::encode`], and opaque to callers.
 #[derive(Clone, Debug, PartialEq, Eq)]

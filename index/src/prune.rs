@@ -12,8 +12,8 @@ use vigil_query::list_paths::{last_key, lists_above};
 use vigil_query::{Field, FieldTest, Filter, GlobPart, Set, TIME_FIELD, required_literals, words};
 
 use crate::terms::{
-    NumberRun, ShortTerm, Tokens, cut, field_hash, field_number_hash, id_hash, is_number, kind, shape, short_number,
-    word_hash,
+    NumberRun, ShortTerm, Tokens, cut, field_hash, field_number_hash, id_hash, is_number, is_short_group, kind, shape,
+    short_number, word_hash,
 };
 use inside::{of_inside, of_random};
 
@@ -330,7 +330,8 @@ fn of_word(word: &[u8]) -> Prune {
     match shape(word) {
         Some(_) => {
             let hashes = Prune::and([word_hash(word)].into_iter().chain(id_hash(word)).map(Prune::Hashed));
-            Prune::HashedWord { word: word.to_vec(), hashes: Box::new(hashes) }
+            let as_group = is_short_group(word).then(|| Prune::short(ShortTerm::SHORT_GROUPS));
+            Prune::HashedWord { word: word.to_vec(), hashes: Box::new(Prune::or([hashes].into_iter().chain(as_group))) }
         }
         None => Prune::Term(cut(word).to_vec()),
     }

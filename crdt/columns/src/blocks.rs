@@ -108,14 +108,22 @@ pub(crate) struct Parser<'a> {
     /// Where the next part of each block begins.
     ends: Vec<u32>,
     directory_len: usize,
+    /// Bytes of text that the ids of further columns may stand for.
+    pub(crate) id_bytes_left: usize,
     /// The parts of all numbers. One list for all saves an allocation for each.
     pub(crate) planes: Vec<Part>,
 }
 
 impl<'a> Parser<'a> {
-    pub(crate) fn new(directory: &'a [u8], blocks: usize) -> Parser<'a> {
+    pub(crate) fn new(directory: &'a [u8], blocks: usize, text_max: usize) -> Parser<'a> {
         let planes = Vec::with_capacity(USUAL_PLANES);
-        Parser { reader: Reader(directory), ends: vec![0; blocks], directory_len: directory.len(), planes }
+        Parser {
+            reader: Reader(directory),
+            ends: vec![0; blocks],
+            directory_len: directory.len(),
+            id_bytes_left: text_max,
+            planes,
+        }
     }
 
     pub(crate) fn count(&mut self) -> Option<usize> {

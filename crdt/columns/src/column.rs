@@ -193,9 +193,10 @@ impl<'a> Column<'a> {
         }
     }
 
-    /// Whether `run` may occur in a variable of the column's templates, ignoring case. Decodes nothing.
+    /// Whether `run` may occur in a variable or an id of the column's templates, ignoring case. Decodes nothing.
     pub fn variables_may_contain(&self, run: &[u8]) -> bool {
-        self.stored.facts.letters.is_none_or(|letters| letters.spell(run))
+        let may_be_in_id = self.templates().is_some_and(|it| it.has_ids()) && run.iter().all(u8::is_ascii_hexdigit);
+        may_be_in_id || self.stored.facts.letters.is_none_or(|letters| letters.spell(run))
     }
 
     /// Adds the column's name to an error.

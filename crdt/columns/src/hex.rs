@@ -43,6 +43,19 @@ const PAIRS: [[u8; 2]; 256] = {
     pairs
 };
 
+/// Appends an even number of lower-case digits, two to a byte.
+pub(crate) fn pack(digits: &[u8], out: &mut Vec<u8>) {
+    let pairs = digits.as_chunks::<2>().0.iter();
+    out.extend(pairs.map(|[high, low]| VALUES[usize::from(*high)] << 4 | VALUES[usize::from(*low)]));
+}
+
+/// Reverses [`pack`].
+pub(crate) fn unpack(packed: &[u8]) -> Vec<u8> {
+    // Unlike a table, arithmetic is vectorised.
+    let digit = |value: u8| value.wrapping_add(if value < 10 { b'0' } else { b'a' - 10 });
+    packed.iter().map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect::<Vec<_>>().into_flattened()
+}
+
 /// Texts in this encoding, ready to be written.
 pub(crate) struct Encoded {
     pattern: Vec<u8>,

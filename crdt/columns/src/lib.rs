@@ -47,7 +47,9 @@ pub use list::List;
 pub use pack_summary::{FieldTotal, PackSummary};
 pub use read::Columns;
 pub use strings::Texts;
-pub use templates::{ExcerptBuilder, Landmark, Templates, TextBuilder, Variables, folds_to_ascii};
+pub use templates::ids::may_be_word_of_id;
+pub use templates::{Landmark, Templates, TextBuilder, folds_to_ascii};
+pub use variables::Variables;
 pub use vigil_model::bytes::is_word_byte;
 
 /// An error in reading columns. The body must be fetched again from a peer or a backup.

@@ -3,7 +3,7 @@
 //! ```text
 //! integer, time: numbers
 //! float:         decimal places, or 255 for IEEE 754 bits │ numbers
-//! text:          0 │ strings, or 1 or 5 │ hexadecimal texts (`hex.rs`), or 2, 3 or 4 │ templates (`templates.rs`),
+//! text:          0 │ strings, or 1 or 5 │ hexadecimal texts (`hex.rs`), or 2, 3, 4 or 7 │ templates (`templates.rs`),
 //!                or 6 │ IPv4 addresses: numbers
 //! other:         strings, each a tag and a value as in a record
 //! ```
@@ -14,6 +14,7 @@ use crate::blocks::{Blocks, Parser, Part, Writer};
 use crate::hex::{self, StoredHex};
 use crate::numbers::{self, Numbers};
 use crate::strings::{self, StoredStrings, Strings, Texts};
+use crate::templates::ids::StoredIds;
 use crate::templates::{self, StoredTemplates, Templates};
 use crate::variables::Layout;
 use crate::{ColumnError, Kind, Result, addresses};
@@ -26,6 +27,7 @@ const TEMPLATES_BY_PLACEHOLDER: u8 = 3;
 const TEMPLATES_WITH_FILTER: u8 = 4;
 const HEX_IN_PAGES: u8 = 5;
 const ADDRESSES: u8 = 6;
+const TEMPLATES_WITH_IDS: u8 = 7;
 const FLOAT_BITS: u8 = 255;
 const POWERS_OF_TEN: [f64; 10] = [1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
 
@@ -71,7 +73,7 @@ fn put_texts(writer: &mut Writer, texts: &[&[u8]]) {
         encoded.put(writer, if has_summary { hex::PAGE_TEXTS } else { texts.len() });
     } else if templates::suits(texts) {
         let layout = if has_summary { Layout::ByPlaceholder } else { Layout::ByText };
-        writer.directory.push(if has_summary { TEMPLATES_WITH_FILTER } else { TEMPLATES });
+        writer.directory.push(if has_summary { TEMPLATES_WITH_IDS } else { TEMPLATES });
         templates::put(writer, texts, layout);
     } else {
         writer.directory.push(PLAIN);
@@ -106,10 +108,11 @@ impl StoredList {
                 HEX => StoredList::Hex(StoredHex::parse(parser, count, count.next_power_of_two())?),
                 HEX_IN_PAGES => StoredList::Hex(StoredHex::parse(parser, count, hex::PAGE_TEXTS)?),
                 ADDRESSES => StoredList::Addresses(Numbers::parse(parser)?),
-                form @ (TEMPLATES | TEMPLATES_BY_PLACEHOLDER | TEMPLATES_WITH_FILTER) => {
+                form @ (TEMPLATES | TEMPLATES_BY_PLACEHOLDER | TEMPLATES_WITH_FILTER | TEMPLATES_WITH_IDS) => {
                     let layout = if form == TEMPLATES { Layout::ByText } else { Layout::ByPlaceholder };
-                    let filter = if form == TEMPLATES_WITH_FILTER { parser.part()? } else { Part::default() };
-                    StoredList::Templates(Box::new(StoredTemplates::parse(parser, count, layout, filter)?))
+                    let filter = if form >= TEMPLATES_WITH_FILTER { parser.part()? } else { Part::default() };
+                    let ids = if form == TEMPLATES_WITH_IDS { StoredIds::parse(parser)? } else { None };
+                    StoredList::Templates(Box::new(StoredTemplates::parse(parser, count, layout, filter, ids)?))
                 }
                 _ => return None,
             },

@@ -94,7 +94,7 @@ impl Columns {
     pub fn open(source: Box<dyn BlockSource>, bytes_max: usize) -> Result<Columns> {
         let mut blocks = Blocks::new(source, bytes_max);
         let mut names = String::new();
-        let mut parser = Parser::new(blocks.block(0)?, blocks.count());
+        let mut parser = Parser::new(blocks.block(0)?, blocks.count(), bytes_max);
         let directory = Directory::parse(&mut parser, &mut names);
         blocks.planes = parser.planes;
         // Every value takes bytes in its record.

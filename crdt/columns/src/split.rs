@@ -3,22 +3,43 @@
 use vigil_model::bytes::{MASK_BYTES, is_word_byte, mask};
 
 use crate::strings::Strings;
+use crate::templates::ids::id_at;
 use crate::variables::{SEPARATOR, append};
+
+/// What is taken out of texts.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Splitting {
+    #[default]
+    Variables,
+    WithIds,
+}
+
+/// Returns the template of one text.
+pub(crate) fn template_of(text: &[u8], splitting: Splitting) -> Vec<u8> {
+    Splitter::new(splitting).split(text).to_vec()
+}
 
 /// Splits one text after another.
 #[derive(Default)]
 pub(crate) struct Splitter {
+    splitting: Splitting,
     /// The numeric and the other variables, one string for each text.
     pub(crate) variables: [Strings; 2],
+    /// One string for each id.
+    pub(crate) ids: Strings,
     template: Vec<u8>,
     /// The text, followed by spaces so that it can be read in pieces of a fixed size.
     padded: Vec<u8>,
 }
 
 impl Splitter {
+    pub(crate) fn new(splitting: Splitting) -> Splitter {
+        Splitter { splitting, ..Splitter::default() }
+    }
+
     /// Adds the variables of `text`, and returns its template.
     pub(crate) fn split(&mut self, text: &[u8]) -> &[u8] {
-        let Splitter { variables, template, padded } = self;
+        let Splitter { splitting, variables, ids, template, padded } = self;
         template.clear();
         padded.clear();
         padded.extend_from_slice(text);
@@ -37,10 +58,24 @@ impl Splitter {
             while ends != 0 {
                 let bit = ends.trailing_zeros();
                 ends &= ends - 1;
-                let start = after_last(!in_word & ((1 << bit) - 1));
                 let end = offset + bit as usize;
+                if end <= copied {
+                    // It is a later group of a UUID.
+                    continue;
+                }
+                let start = after_last(!in_word & ((1 << bit) - 1));
                 let list = (mixed >> bit & 1) as u8;
                 append(template, &padded[copied..], start - copied);
+                if *splitting == Splitting::WithIds
+                    && let Some(rest) = padded[start..].first_chunk()
+                    && let Some((len, placeholder)) = id_at(rest, end - start)
+                {
+                    template.extend_from_slice(placeholder);
+                    vigil_model::bytes::append::<MASK_BYTES>(&mut ids.bytes, rest, len);
+                    ids.end_string();
+                    copied = start + len;
+                    continue;
+                }
                 template.push(b'0' + list);
                 let out = &mut variables[usize::from(list)].bytes;
                 append(out, &padded[start..], end - start);
@@ -85,6 +120,25 @@ mod tests {
             assert_eq!(template, format!("{indent}größ1 took 0.0 ms on 1, {long} 1 blk_-0 /:0"));
             assert_eq!(splitter.variables[0].get(0), b"12 5 38 9 ");
             assert_eq!(splitter.variables[1].get(0), format!("e2 web3 {long}7{long} ").as_bytes());
+        }
+    }
+
+    #[test]
+    fn only_whole_lower_case_ids_are_taken_out() {
+        let uuid = "12345678-dead-4281-97d2-d47d605852fe";
+        let hash = "2674422ce7564872a94d96af89eef103";
+        for (text, template) in [
+            (format!("req-{uuid} {hash}/7"), "req-3-4-4-4-4 2/0"),
+            (format!("{uuid}-{uuid}"), "3-4-4-4-4-3-4-4-4-4"),
+            (format!("x{uuid} {uuid}x"), "1-dead-0-1-1 0-dead-0-1-1"),
+            (format!("{uuid} {hash}").to_uppercase(), "0-DEAD-0-1-1 1"),
+            (format!("{hash}{hash} {hash}{hash}00 {hash}0 {hash}_"), "2 1 1 1"),
+            ("1767225600000000".to_owned(), "0"),
+        ] {
+            for indent in (0..=MASK_BYTES).map(|len| " ".repeat(len)) {
+                let found = template_of(format!("{indent}{text}").as_bytes(), Splitting::WithIds);
+                assert_eq!(String::from_utf8_lossy(&found), format!("{indent}{template}"));
+            }
         }
     }
 }

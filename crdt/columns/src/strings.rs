@@ -60,8 +60,9 @@ impl Strings {
     }
 
     /// Returns the position of string `n` in the bytes.
-    pub(crate) fn start(&self, n: usize) -> usize {
-        span(&self.ends, n).start
+    #[inline]
+    pub(crate) fn span(&self, n: usize) -> Range<usize> {
+        span(&self.ends, n)
     }
 
     #[inline]

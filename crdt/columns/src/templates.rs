@@ -5,8 +5,11 @@
 //! `took 12 ms on web3` becomes `took 0 ms on 1`. No other digit remains, so nothing needs escaping, and all word
 //! boundaries stay as they were. A search for a word without digits therefore reads only the few distinct templates.
 //!
+//! In packs, UUIDs and hexadecimal words of 16 to 64 digits are *ids* instead, if they are in lower case and begin with a variable
+//! (`ids.rs`). Each is stored once. Their placeholders are further digits: `2` for a word, and `3-4-4-4-4` for a UUID.
+//!
 //! ```text
-//! with a filter: its bits (`grams.rs`): part
+//! with a filter: its bits (`grams.rs`): part │ with ids: `ids.rs`
 //! │ count of templates │ templates: strings │ template of each text: numbers
 //! │ with a summary: least length for each template: numbers │ further length of each text: numbers
 //! │ numeric variables: part │ others: part
@@ -14,22 +17,26 @@
 //! Templates are sorted, so that similar ones are adjacent. Variables are ordered by template, and then as their
 //! [`Layout`] says.
 
-mod excerpts;
+mod builder;
 mod grams;
+pub(crate) mod ids;
+mod landmark;
+mod placeholders;
 
 use std::cell::OnceCell;
 
+use self::ids::{HEX_WORD, StoredIds, UUID};
+use self::placeholders::{IDS, Placeholders};
 use crate::blocks::{Blocks, Content, Parser, Part, Writer};
 use crate::intern::Interner;
 use crate::numbers::{self, Numbers};
-use crate::split::Splitter;
+use crate::split::{Splitter, Splitting, template_of};
 use crate::strings::{self, StoredStrings, Strings, Texts};
-use crate::variables::{
-    Layout, ONES, SEPARATOR, SHARED, Stretch, append, count_byte, put_by_placeholder, skip_variables, variable_len,
-};
+use crate::variables::{Layout, Stretch, Variables, count_byte, put_by_placeholder};
 use crate::{ColumnError, Result, cached, put_count};
-pub use excerpts::{ExcerptBuilder, Landmark};
+pub use builder::TextBuilder;
 pub use grams::folds_to_ascii;
+pub use landmark::Landmark;
 
 /// Shorter texts, or fewer bytes in all, are as small and as quick to search without templates.
 const AVERAGE_BYTES_MIN: usize = 24;
@@ -40,17 +47,28 @@ pub(crate) fn suits(texts: &[&[u8]]) -> bool {
     texts.iter().map(|text| text.len()).sum::<usize>() >= TOTAL_BYTES_MIN.max(AVERAGE_BYTES_MIN * texts.len())
 }
 
-/// Writes `texts`. The reader must know their count.
+/// Writes `texts`. The reader must know their count. [`Layout::ByPlaceholder`] comes with a filter and ids.
 pub(crate) fn put(writer: &mut Writer, texts: &[&[u8]], layout: Layout) {
     let mut interner = Interner::new(texts.len());
-    let mut splitter = Splitter::default();
+    let mut splitter = Splitter::new(if layout == Layout::ByText { Splitting::Variables } else { Splitting::WithIds });
     let mut codes = Vec::with_capacity(texts.len());
+    let mut first_ids = Vec::with_capacity(texts.len());
     for text in texts {
+        first_ids.push(splitter.ids.len());
         codes.push(interner.intern(splitter.split(text)));
     }
     let templates = sort_templates(&interner.strings, &mut codes);
+    let order = by_template(&codes, templates.len());
+    let texts_of_templates = || order.chunk_by(|a, b| codes[*a as usize] == codes[*b as usize]).zip(&templates);
     if layout == Layout::ByPlaceholder {
         writer.put_part(Content::Numbers, &grams::filter_of(&interner.strings.bytes));
+        let mut references = Vec::with_capacity(splitter.ids.len());
+        for (texts, template) in texts_of_templates() {
+            for place in 0..count_byte(template, HEX_WORD[0]) + count_byte(template, UUID[0]) {
+                references.extend(texts.iter().map(|n| first_ids[*n as usize] + place));
+            }
+        }
+        ids::put(writer, &splitter.ids, &references);
     }
     put_count(&mut writer.directory, templates.len());
     strings::put(writer, &templates);
@@ -58,35 +76,19 @@ pub(crate) fn put(writer: &mut Writer, texts: &[&[u8]], layout: Layout) {
     if layout == Layout::ByPlaceholder {
         put_lengths(writer, texts, &codes, templates.len());
     }
-    let order = by_template(&codes, templates.len());
     for (of_texts, placeholder) in splitter.variables.iter().zip(b"01") {
         let mut ordered = Vec::with_capacity(of_texts.bytes.len());
         if layout == Layout::ByText {
             order.iter().for_each(|n| ordered.extend_from_slice(of_texts.get(*n as usize)));
         } else {
-            for (texts, template) in order.chunk_by(|a, b| codes[*a as usize] == codes[*b as usize]).zip(&templates) {
-                let mut starts: Vec<usize> = texts.iter().map(|n| of_texts.start(*n as usize)).collect();
+            for (texts, template) in texts_of_templates() {
+                let mut starts: Vec<usize> = texts.iter().map(|n| of_texts.span(*n as usize).start).collect();
                 let placeholders = count_byte(template, *placeholder);
                 put_by_placeholder(&of_texts.bytes, &mut starts, placeholders, &mut ordered);
             }
         }
         writer.put_part(Content::Text, &ordered);
     }
-}
-
-/// Returns the position of the first ASCII digit, testing eight bytes at a time.
-#[inline]
-fn first_digit(bytes: &[u8]) -> Option<usize> {
-    let (words, rest) = bytes.as_chunks::<8>();
-    for (n, word) in words.iter().enumerate() {
-        // Digits become 0 to 9. Adding 0x76 sets the high bit of every larger byte.
-        let offsets = u64::from_le_bytes(*word) ^ (ONES * 0x30);
-        let digits = !(((offsets & (ONES * 0x7f)) + ONES * 0x76) | offsets) & (ONES * 0x80);
-        if digits != 0 {
-            return Some(8 * n + digits.trailing_zeros() as usize / 8);
-        }
-    }
-    rest.iter().position(u8::is_ascii_digit).map(|at| 8 * words.len() + at)
 }
 
 /// Writes the lengths of the texts, which vary little within a template.
@@ -124,6 +126,8 @@ fn by_template(codes: &[u32], templates: usize) -> Vec<u32> {
 /// The description of encoded texts, and what has been decoded of them.
 pub(crate) struct StoredTemplates {
     filter: Part,
+    /// `None` if the texts have none, or if they are stored as variables.
+    ids: Option<StoredIds>,
     count: usize,
     stored_templates: StoredStrings,
     stored_codes: Numbers,
@@ -138,6 +142,8 @@ pub(crate) struct StoredTemplates {
     texts_before: OnceCell<Vec<usize>>,
     /// The division of each list of variables.
     stretches: [OnceCell<Vec<Stretch>>; 2],
+    id_digits: OnceCell<Strings>,
+    id_references: OnceCell<Vec<u32>>,
 }
 
 impl StoredTemplates {
@@ -147,9 +153,11 @@ impl StoredTemplates {
         texts: usize,
         layout: Layout,
         filter: Part,
+        ids: Option<StoredIds>,
     ) -> Option<StoredTemplates> {
         Some(StoredTemplates {
             filter,
+            ids,
             count: parser.count().filter(|count| *count <= texts)?,
             stored_templates: StoredStrings::parse(parser)?,
             stored_codes: Numbers::parse(parser)?,
@@ -164,6 +172,8 @@ impl StoredTemplates {
             layout,
             texts_before: OnceCell::new(),
             stretches: Default::default(),
+            id_digits: OnceCell::new(),
+            id_references: OnceCell::new(),
         })
     }
 }
@@ -181,6 +191,16 @@ impl<'a> Templates<'a> {
     /// Whether `text` may occur in a template, ignoring colours and the case of ASCII letters. Decodes none of them.
     pub fn may_contain(&self, text: &str) -> Result<bool> {
         Ok(grams::may_contain(self.blocks.part(self.stored.filter)?, text))
+    }
+
+    /// Whether some texts have ids, which are then not among their variables.
+    pub fn has_ids(&self) -> bool {
+        self.stored.ids.is_some()
+    }
+
+    /// Returns the template that `text` has if it is one of these texts.
+    pub fn template_of(&self, text: &str) -> Vec<u8> {
+        template_of(text.as_bytes(), if self.has_ids() { Splitting::WithIds } else { Splitting::Variables })
     }
 
     /// Returns the distinct templates.
@@ -232,7 +252,42 @@ impl<'a> Templates<'a> {
                 stretch.mark(variables, &find, &mut found[before[code]..before[code + 1]]);
             }
         }
-        let mut next = before.to_vec();
+        self.in_order_of_texts(&found)
+    }
+
+    /// Whether `find` may find something among the variables and ids. This decodes no template.
+    pub fn may_have_variable(&self, find: impl Fn(&[u8]) -> Option<usize>) -> Result<bool> {
+        let [numeric, mixed] = self.stored.variables;
+        // Only a filter shows that no colour, and no letter that folds to ASCII, divides a word into several variables.
+        Ok(self.blocks.part(self.stored.filter)?.is_empty()
+            || self.has_ids() && find(&self.id_digits()?.bytes).is_some()
+            || find(self.blocks.part(mixed)?).is_some()
+            || find(self.blocks.part(numeric)?).is_some())
+    }
+
+    /// Like [`Templates::with_variable`], for the texts with an id that may contain `run` in any case.
+    pub fn with_id(&self, wanted: impl Fn(usize) -> bool, run: &[u8]) -> Result<Vec<usize>> {
+        if !self.has_ids() || !run.iter().all(u8::is_ascii_hexdigit) {
+            return Ok(Vec::new());
+        }
+        let Some(has_run) = ids::containing(self.id_digits()?, run) else { return Ok(Vec::new()) };
+        let references = self.id_references()?;
+        let firsts = &self.placeholders()?.firsts;
+        let before = self.texts_before()?;
+        let mut found = vec![false; self.texts];
+        for code in (0..self.stored.count).filter(|code| wanted(*code) && before[*code] < before[code + 1]) {
+            let texts = &mut found[before[code]..before[code + 1]];
+            let own = &references[firsts[code][IDS] as usize..firsts[code + 1][IDS] as usize];
+            for of_placeholder in own.chunks(texts.len()) {
+                texts.iter_mut().zip(of_placeholder).for_each(|(text, id)| *text |= has_run[*id as usize]);
+            }
+        }
+        self.in_order_of_texts(&found)
+    }
+
+    /// Returns the indexes of the texts that are marked in `found`, which is in the order of the templates.
+    fn in_order_of_texts(&self, found: &[bool]) -> Result<Vec<usize>> {
+        let mut next = self.texts_before()?.to_vec();
         let mut texts = Vec::new();
         for (n, code) in self.codes()?.iter().enumerate() {
             let place = &mut next[usize::from(*code)];
@@ -244,70 +299,27 @@ impl<'a> Templates<'a> {
         Ok(texts)
     }
 
-    /// Decodes all parts, for rebuilding texts.
-    pub fn builder(&self) -> Result<TextBuilder<'a>> {
-        self.builder_with([true; 2])
-    }
-
-    /// Like [`Templates::builder`], but the mixed variables may be left undecoded, and replaced with another mixed one.
-    pub fn builder_of_numbers(&self) -> Result<TextBuilder<'a>> {
-        const MIXED: usize = Variables::Mixed as usize;
-        const STAND_IN: &[u8] = &[SHARED, b'x', b'1', SEPARATOR];
-        if self.stored.layout == Layout::ByText {
-            return self.builder();
-        }
-        let mut builder = self.builder_with([true, false])?;
-        let most = builder.placeholders.counts.iter().map(|counts| counts[MIXED]).max();
-        builder.variables[MIXED] = STAND_IN;
-        builder.next[MIXED] = vec![0; most.unwrap_or(0) as usize];
-        Ok(builder)
-    }
-
-    /// Rebuilds the texts with these ascending indexes. A list of variables is decoded only if they need it.
-    pub(crate) fn chosen_texts(&self, chosen: &[u16], bytes_max: usize) -> Result<Texts> {
-        let codes = self.codes()?;
-        let counts = &self.placeholders()?.counts;
-        let is_needed = |list: usize| chosen.iter().any(|n| counts[usize::from(codes[usize::from(*n)])][list] > 0);
-        let mut builder = self.builder_with([0, 1].map(is_needed))?;
-        let mut texts = Strings::default();
-        for n in chosen {
-            builder.append(usize::from(*n), &mut texts.bytes);
-            texts.end_string();
-            if texts.bytes.len() > bytes_max {
-                return Err(ColumnError::Malformed("the texts are too long"));
-            }
-        }
-        texts.into_texts()
-    }
-
-    /// Returns a builder for the texts that have variables only in these lists.
-    fn builder_with(&self, lists: [bool; 2]) -> Result<TextBuilder<'a>> {
-        let templates = self.distinct()?;
-        let mut stretches: [&[Stretch]; 2] = [&[], &[]];
-        let mut variables: [&[u8]; 2] = [&[], &[]];
-        for list in (0..2).filter(|list| lists[*list]) {
-            stretches[list] = self.stretches(list)?;
-            variables[list] = self.blocks.part(self.stored.variables[list])?;
-        }
-        let cursor = |code: usize| Cursor {
-            stretches: stretches.map(|all| all.partition_point(|stretch| usize::from(stretch.template) < code)),
-            skipped: 0,
-        };
-        Ok(TextBuilder {
-            templates,
-            codes: self.codes()?,
-            placeholders: self.placeholders()?,
-            variables,
-            layout: self.stored.layout,
-            stretches,
-            next: stretches.map(|all| all.iter().map(|stretch| stretch.bytes.start).collect()),
-            cursors: (0..templates.len()).map(cursor).collect(),
-            next_text: 0,
+    fn placeholders(&self) -> Result<&'a Placeholders> {
+        cached(&self.stored.placeholders, || {
+            let placeholders = Placeholders::of(self.distinct()?, self.texts_of_each()?, self.stored.layout);
+            placeholders.ok_or(ColumnError::Malformed("a template has a wrong placeholder"))
         })
     }
 
-    fn placeholders(&self) -> Result<&'a Placeholders> {
-        cached(&self.stored.placeholders, || self.distinct().map(Placeholders::of))
+    fn id_digits(&self) -> Result<&'a Strings> {
+        let stored = self.stored.ids.as_ref().ok_or(ids::MISSING)?;
+        cached(&self.stored.id_digits, || stored.read_digits(self.blocks))
+    }
+
+    fn id_references(&self) -> Result<&'a [u32]> {
+        let stored = self.stored.ids.as_ref().ok_or(ids::MISSING)?;
+        let expected = self.placeholders()?.totals()[IDS] as usize;
+        Ok(cached(&self.stored.id_references, || stored.read_references(self.blocks, expected))?)
+    }
+
+    /// Returns the number of texts of each template.
+    fn texts_of_each(&self) -> Result<impl Iterator<Item = usize>> {
+        Ok(self.texts_before()?.array_windows().map(|[before, after]| after - before))
     }
 
     fn texts_before(&self) -> Result<&'a [usize]> {
@@ -323,134 +335,10 @@ impl<'a> Templates<'a> {
     fn stretches(&self, list: usize) -> Result<&'a [Stretch]> {
         let divide = || {
             let variables = self.blocks.part(self.stored.variables[list])?;
-            let texts = self.texts_before()?.windows(2).map(|pair| pair[1] - pair[0]);
             let placeholders = self.placeholders()?.counts.iter().map(|counts| counts[list]);
-            let stretches = Stretch::all(variables, self.stored.layout, texts.zip(placeholders));
+            let stretches = Stretch::all(variables, self.stored.layout, self.texts_of_each()?.zip(placeholders));
             stretches.ok_or(ColumnError::Malformed("a template lacks a variable"))
         };
         Ok(cached(&self.stored.stretches[list], divide)?)
-    }
-}
-
-/// The two lists of variables. The number is also the digit that stands for such a variable in a template.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Variables {
-    /// Those that consist of digits.
-    Numeric = 0,
-    Mixed = 1,
-}
-
-/// Rebuilds texts in ascending order.
-pub struct TextBuilder<'a> {
-    templates: &'a Texts,
-    codes: &'a [u16],
-    placeholders: &'a Placeholders,
-    variables: [&'a [u8]; 2],
-    layout: Layout,
-    stretches: [&'a [Stretch]; 2],
-    /// The position of the next variable in each stretch.
-    next: [Vec<u32>; 2],
-    /// One for each template.
-    cursors: Vec<Cursor>,
-    next_text: usize,
-}
-
-/// The progress through the variables of one template.
-struct Cursor {
-    /// Its first stretch in each list.
-    stretches: [usize; 2],
-    /// Texts whose variables come next, but which were not asked for.
-    skipped: u32,
-}
-
-impl TextBuilder<'_> {
-    /// Appends text `n`, which must come after all texts appended before.
-    #[inline]
-    pub fn append(&mut self, n: usize, out: &mut Vec<u8>) {
-        self.codes[self.next_text..n].iter().for_each(|code| self.cursors[usize::from(*code)].skipped += 1);
-        self.next_text = n + 1;
-        let code = usize::from(self.codes[n]);
-        if self.cursors[code].skipped > 0 {
-            self.catch_up(code);
-        }
-        let mut stretches = self.cursors[code].stretches;
-        let is_by_placeholder = self.layout == Layout::ByPlaceholder;
-        let joined = self.templates.joined().as_bytes();
-        let span = self.templates.span(code);
-        let mut at = span.start;
-        for placeholder in self.placeholders.of_template(code).iter().map(|at| *at as usize) {
-            append(out, &joined[at..], placeholder - at);
-            let list = usize::from(joined[placeholder] & 1);
-            let next = &mut self.next[list][stretches[list]];
-            let is_shared = is_by_placeholder && self.variables[list][*next as usize] == SHARED;
-            let variable = &self.variables[list][*next as usize + usize::from(is_shared)..];
-            let len = variable_len(variable);
-            append(out, variable, len);
-            *next += if is_shared { 0 } else { len as u32 + 1 };
-            stretches[list] += usize::from(is_by_placeholder);
-            at = placeholder + 1;
-        }
-        append(out, &joined[at..], span.end - at);
-    }
-
-    /// Passes the variables of the skipped texts of a template.
-    fn catch_up(&mut self, code: usize) {
-        let skipped = std::mem::take(&mut self.cursors[code].skipped) as usize;
-        for (list, first) in self.cursors[code].stretches.into_iter().enumerate() {
-            let own = self.stretches[list][first..].iter().take_while(|stretch| usize::from(stretch.template) == code);
-            for (stretch, next) in own.zip(&mut self.next[list][first..]) {
-                let end = skip_variables(self.variables[list], *next as usize, skipped * stretch.per_text as usize);
-                *next = end.expect("the variables were counted") as u32;
-            }
-        }
-    }
-}
-
-/// Where the placeholders of each template are.
-struct Placeholders {
-    /// Positions in the joined templates.
-    positions: Vec<u32>,
-    /// For each template, the index of its first placeholder; then their total.
-    bounds: Vec<u32>,
-    /// For each template, how many refer to each list.
-    counts: Vec<[u32; 2]>,
-}
-
-impl Placeholders {
-    fn of(templates: &Texts) -> Placeholders {
-        let joined = templates.joined().as_bytes();
-        let mut all = Placeholders { positions: Vec::new(), bounds: vec![0], counts: Vec::new() };
-        for span in (0..templates.len()).map(|code| templates.span(code)) {
-            let mut at = span.start;
-            let mut counts = [0; 2];
-            while let Some(offset) = first_digit(&joined[at..span.end]) {
-                all.positions.push((at + offset) as u32);
-                counts[usize::from(joined[at + offset] & 1)] += 1;
-                at += offset + 1;
-            }
-            all.bounds.push(all.positions.len() as u32);
-            all.counts.push(counts);
-        }
-        all
-    }
-
-    #[inline]
-    fn of_template(&self, code: usize) -> &[u32] {
-        &self.positions[self.bounds[code] as usize..self.bounds[code + 1] as usize]
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_byte_is_classified_at_every_position() {
-        for (byte, at) in (0..=255).flat_map(|byte: u8| (0..10).map(move |at| (byte, at))) {
-            let mut bytes = [0xff; 10];
-            bytes[at] = byte;
-            assert_eq!(first_digit(&bytes), byte.is_ascii_digit().then_some(at));
-            assert_eq!(skip_variables(&bytes, 0, 1), (byte == SEPARATOR).then_some(at + 1));
-        }
     }
 }

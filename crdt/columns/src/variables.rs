@@ -4,9 +4,17 @@ use std::ops::Range;
 
 pub(crate) const SEPARATOR: u8 = b' ';
 /// Precedes a variable that is stored once for all texts of its template.
-pub(crate) const SHARED: u8 = b'=';
+const SHARED: u8 = b'=';
 /// A word with 1 in each byte.
-pub(crate) const ONES: u64 = u64::MAX / 0xff;
+const ONES: u64 = u64::MAX / 0xff;
+
+/// The two lists of variables. The number is also the digit that stands for such a variable in a template.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Variables {
+    /// Those that consist of digits.
+    Numeric = 0,
+    Mixed = 1,
+}
 
 /// The order of the variables of one template.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -15,6 +23,13 @@ pub(crate) enum Layout {
     ByText,
     /// Placeholder by placeholder, so that like values are adjacent and constant ones are stored once.
     ByPlaceholder,
+}
+
+impl Layout {
+    /// Returns the number of stretches that a template has in a list, given its placeholders for that.
+    pub(crate) fn stretches(self, placeholders: u32) -> u32 {
+        if self == Layout::ByText { placeholders.min(1) } else { placeholders }
+    }
 }
 
 /// Appends the variables of the texts of one template, given text by text, in [`Layout::ByPlaceholder`]. `next` has the
@@ -55,8 +70,7 @@ impl Stretch {
         let mut stretches = Vec::new();
         let mut at = 0;
         for (template, (texts, placeholders)) in templates.enumerate() {
-            let count = if layout == Layout::ByText { placeholders.min(1) } else { placeholders };
-            for _ in 0..count {
+            for _ in 0..layout.stretches(placeholders) {
                 let per_text = match layout {
                     Layout::ByText => placeholders,
                     Layout::ByPlaceholder => u32::from(bytes.get(at) != Some(&SHARED)),
@@ -67,6 +81,11 @@ impl Stretch {
             }
         }
         Some(stretches)
+    }
+
+    /// Returns the position of its first variable in the list.
+    pub(crate) fn first_variable(&self) -> usize {
+        self.bytes.start as usize + usize::from(self.per_text == 0)
     }
 
     /// Marks those texts of the template in whose variables `find` finds something.
@@ -156,4 +175,18 @@ pub(crate) fn skip_variables(bytes: &[u8], mut at: usize, mut count: usize) -> O
         at += 1;
     }
     Some(at)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_byte_is_classified_at_every_position() {
+        for (byte, at) in (0..=255).flat_map(|byte: u8| (0..10).map(move |at| (byte, at))) {
+            let mut bytes = [0xff; 10];
+            bytes[at] = byte;
+            assert_eq!(skip_variables(&bytes, 0, 1), (byte == SEPARATOR).then_some(at + 1));
+        }
+    }
 }

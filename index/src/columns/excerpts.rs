@@ -40,7 +40,7 @@ impl Excerpts {
     }
 
     pub(super) fn of_regex(pattern: &Pattern) -> Option<Excerpts> {
-        let landmark = |literal: &String| Landmark::of(literal).filter(|_| literal.is_ascii());
+        let landmark = |literal: &String| Landmark::longest_within(literal).filter(|_| literal.is_ascii());
         let mut conditions = required_literals(pattern);
         conditions.sort_by_key(|literals| literals.iter().map(String::len).min());
         conditions.iter().rev().find_map(|literals| literals.iter().map(landmark).collect()).map(Excerpts::Literals)
@@ -99,13 +99,15 @@ impl Excerpts {
         let whole = 0..template.len();
         match self {
             Excerpts::Pattern { start, ends, .. } => {
-                let start = start.as_ref().map_or(Some(0..0), |start| start.find(template, 0))?;
-                let end = ends.iter().try_fold(start.end, |from, end| Some(end.as_ref()?.find(template, from)?.end));
+                let start = start.as_ref().map_or(Some(0..0), |start| start.find(template.as_bytes(), 0))?;
+                let end = ends
+                    .iter()
+                    .try_fold(start.end, |from, end| Some(end.as_ref()?.find(template.as_bytes(), from)?.end));
                 Some(start.start..end.unwrap_or(template.len()))
             }
             Excerpts::Literals(literals) => {
                 let lower = template.to_ascii_lowercase();
-                let has_one = literals.iter().any(|literal| literal.find(&lower, 0).is_some());
+                let has_one = literals.iter().any(|literal| literal.find(lower.as_bytes(), 0).is_some());
                 (has_one || folds_to_ascii(template.as_bytes())).then_some(whole)
             }
             Excerpts::Words(words) => words.iter().any(|word| template.contains(word)).then_some(whole),

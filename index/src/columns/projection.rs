@@ -126,10 +126,10 @@ fn fill<'a>(
 pub(super) fn fill_texts<'a>(
     field: &mut Field<'a>,
     templates: Templates<'a>,
-    rows: impl Iterator<Item = (usize, usize)>,
+    rows: impl Iterator<Item = (usize, usize)> + Clone,
     arena: &'a Bump,
 ) -> Result<(), ColumnError> {
-    let mut builder = templates.builder()?;
+    let mut builder = templates.builder_for(rows.clone().map(|(entry, _)| entry))?;
     let mut bytes = Vec::new();
     for (entry, row) in rows {
         bytes.clear();

@@ -146,11 +146,12 @@ pub(super) fn coloured(texts: &Texts) -> RowSet {
     RowSet::all(texts.len()).filtered(|n| may_be_coloured(texts.get(n).as_bytes()))
 }
 
-/// Returns the texts in which `find` finds something. It gets joined texts, and returns the position of its first match.
-pub(super) fn found_in(texts: &Texts, find: impl Fn(&[u8]) -> Option<usize>) -> RowSet {
+/// Returns the texts in which `find` finds something. It gets the rest of `joined`, which has the texts in some case, and returns
+/// the position of its first match.
+pub(super) fn found_in(texts: &Texts, joined: &[u8], find: impl Fn(&[u8]) -> Option<usize>) -> RowSet {
     let mut found = RowSet::none(texts.len());
     let mut from = 0;
-    while let Some(at) = find(&texts.joined().as_bytes()[from..]) {
+    while let Some(at) = find(&joined[from..]) {
         let n = texts.index_at(from + at);
         found.insert_if(n, true);
         from = texts.span(n).end;
@@ -246,7 +247,10 @@ impl Search<'_> {
             return RowSet::all(texts.len());
         };
         let mut candidates = coloured(texts);
-        required.iter().for_each(|text| candidates.unite(&found_in(texts, |bytes| text.first_candidate(bytes))));
+        let joined = texts.joined().as_bytes();
+        required
+            .iter()
+            .for_each(|text| candidates.unite(&found_in(texts, joined, |bytes| text.first_candidate(bytes))));
         candidates
     }
 

@@ -1,14 +1,18 @@
 //! Searches texts that are stored as templates and variables, without rebuilding them where possible.
 //!
 //! Every variable has a digit, and is a whole run of word bytes. So a text without digits can overlap a variable only
-//! with a run at its own start or end, and only if it may match there inside a word. Where no variable of a template
-//! contains such a run, the text occurs in a value exactly where it occurs in the template. A text with digits occurs
-//! only where a variable contains them, and only in
-//! templates that have its skeleton. Only the remaining values are rebuilt and tested.
+//! with a run at its own start or end, and only if it may match there inside a word. It can also overlap an id with a run that
+//! looks like a group of a UUID. Where no variable or id of a template contains such a run, the text occurs in a value exactly
+//! where it occurs in the template. A text with digits occurs only where a variable or an id contains them, and only in
+//! templates that have its [`Landmark`]. Only the remaining values are rebuilt and tested.
+
+use std::cell::LazyCell;
 
 use memchr::memchr2_iter;
 use memchr::memmem::Finder;
-use vigil_columns::{Column, ColumnError, Templates, Texts, Variables, folds_to_ascii, is_word_byte};
+use vigil_columns::{
+    Column, ColumnError, Landmark, Templates, Texts, Variables, folds_to_ascii, is_word_byte, may_be_word_of_id,
+};
 use vigil_model::Value;
 use vigil_query::{RequiredText, RowSet};
 
@@ -16,12 +20,16 @@ use super::select::{Search, coloured, found_in};
 
 /// With more runs to look for in variables, rebuilding all values is faster.
 const RUNS_MAX: usize = 16;
+/// A variable of this length is mostly an id, which few columns have.
+const RARE_RUN_BYTES_MIN: usize = 12;
 
 /// Returns the matching entries of the column's list, or `None` if its texts must be searched in full.
 pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError> {
     let Some(templates) = search.column.templates() else { return Ok(None) };
     let Some(required) = search.required else { return Ok(None) };
-    if required.iter().all(|text| is_ruled_out(text, search.column, templates)) {
+    if required.iter().all(|text| is_ruled_out(text, search.column, templates))
+        || lacks_long_variable(required, templates)
+    {
         return Ok(Some(RowSet::none(search.column.entries())));
     }
     let distinct = templates.distinct()?;
@@ -30,9 +38,11 @@ pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError>
     // A colour code is partly a variable, so only the rebuilt text tells what it leaves.
     let coloured = coloured(distinct);
     let mut possible = RowSet::all(distinct.len()).without(&coloured);
-    conditions.iter().for_each(|texts| possible.intersect(&sieve.with_skeleton(texts)));
+    // Other texts are searched for in the templates as they are, which is exact and quicker.
+    let may_overlap_variables = |texts: &&Vec<_>| !sieve.can_narrow(texts) || !sieve.runs(texts).is_empty();
+    conditions.iter().filter(may_overlap_variables).for_each(|texts| possible.intersect(&sieve.with_landmark(texts)));
     if let Some(text) = search.test.exact_text() {
-        let template = template_of(text.as_bytes());
+        let template = templates.template_of(text);
         possible = possible.filtered(|n| distinct.get(n).as_bytes() == template);
     }
     let mut sure = possible.cleared();
@@ -48,7 +58,10 @@ pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError>
     let unsure = search.wanted(unsure)?;
     if !unsure.is_empty() {
         let needs_only_numbers = search.test.is_text_search() && are_whole_numbers(required) && coloured.is_empty();
-        let mut builder = if needs_only_numbers { templates.builder_of_numbers()? } else { templates.builder()? };
+        let mut builder = match needs_only_numbers {
+            true => templates.builder_of_numbers(unsure.iter())?,
+            false => templates.builder_for(unsure.iter())?,
+        };
         matching.unite(&search.test_rebuilt(&unsure, |n, text| builder.append(n, text)));
     }
     Ok(Some(matching))
@@ -60,6 +73,16 @@ fn is_ruled_out(text: &RequiredText<'_>, column: Column<'_>, templates: Template
     let mut parts = text.text().split(|c: char| text.is_folded() && !c.is_ascii());
     let may_be_in_variables = runs_in_variables(text).iter().any(|run| column.variables_may_contain(run));
     !may_be_in_variables && parts.any(|part| templates.may_contain(part) == Ok(false))
+}
+
+/// Whether the only text has a long variable, and no value has that. This is quicker to find out than to load the templates.
+fn lacks_long_variable(texts: &[RequiredText<'_>], templates: Templates<'_>) -> bool {
+    let [text] = texts else { return false };
+    let [run] = runs_in_variables(text)[..] else { return false };
+    let is_rare = run.len() >= RARE_RUN_BYTES_MIN && has_digit(run);
+    let finder = Finder::new(run);
+    let find = |bytes: &[u8]| if text.is_folded() { find_ignoring_case(bytes, run) } else { finder.find(bytes) };
+    is_rare && templates.may_have_variable(find) == Ok(false)
 }
 
 /// Whether a match of the text in a template is a match in all its values. Placeholders can make a template look like a
@@ -87,15 +110,18 @@ impl<'a> Sieve<'a> {
         Sieve { column, templates, distinct, folds_to_ascii: folds_to_ascii(distinct.joined().as_bytes()) }
     }
 
-    /// Returns the templates that may have the [`skeleton`] of one of the texts.
-    fn with_skeleton(&self, texts: &[RequiredText<'_>]) -> RowSet {
+    /// Returns the templates that have the [`Landmark`] of one of the texts.
+    fn with_landmark(&self, texts: &[RequiredText<'_>]) -> RowSet {
+        let joined = self.distinct.joined().as_bytes();
+        let lower_case = LazyCell::new(|| joined.to_ascii_lowercase());
         let mut found = RowSet::none(self.distinct.len());
         for text in texts {
-            let skeleton = skeleton(text.text().as_bytes());
-            if skeleton.is_empty() || !text.text().is_ascii() || self.folds_to_ascii {
+            let is_comparable = !text.is_folded() || text.text().is_ascii() && !self.folds_to_ascii;
+            let Some(landmark) = Landmark::longest_within(text.text()).filter(|_| is_comparable) else {
                 return RowSet::all(self.distinct.len());
-            }
-            found.unite(&found_in(self.distinct, |bytes| find_ignoring_case(bytes, &skeleton)));
+            };
+            let searched = if text.is_folded() { &lower_case[..] } else { joined };
+            found.unite(&found_in(self.distinct, searched, |bytes| Some(landmark.find(bytes, 0)?.start)));
         }
         found
     }
@@ -104,7 +130,9 @@ impl<'a> Sieve<'a> {
     fn with_text(&self, texts: &[RequiredText<'_>]) -> RowSet {
         let mut found = RowSet::none(self.distinct.len());
         for text in texts.iter().filter(|text| !has_digit(text.text().as_bytes())) {
-            found.unite(&found_in(self.distinct, |bytes| text.first_candidate(bytes)));
+            found.unite(&found_in(self.distinct, self.distinct.joined().as_bytes(), |bytes| {
+                text.first_candidate(bytes)
+            }));
         }
         found
     }
@@ -151,7 +179,9 @@ impl<'a> Sieve<'a> {
                 self.templates
                     .with_variable(Variables::Mixed, is_wanted, |variables| find_ignoring_case(variables, run))?
             };
-            found.into_iter().for_each(|n| overlapping.insert_if(n, true));
+            let may_be_in_id = may_be_word_of_id(run) || !are_whole_numbers(texts);
+            let in_ids = if may_be_in_id { self.templates.with_id(is_wanted, run)? } else { Vec::new() };
+            found.into_iter().chain(in_ids).for_each(|n| overlapping.insert_if(n, true));
         }
         Ok(overlapping)
     }
@@ -169,26 +199,7 @@ impl<'a> Sieve<'a> {
     }
 }
 
-/// Returns what a text leaves in the template of a value that contains it: `10.4.7.1` leaves `.0.0.`. The words at its
-/// ends are dropped, because they may be parts of longer ones.
-fn skeleton(text: &[u8]) -> Vec<u8> {
-    let start = text.iter().position(|byte| !is_word_byte(*byte)).unwrap_or(0);
-    let end = text.iter().rposition(|byte| !is_word_byte(*byte)).map_or(0, |last| last + 1);
-    template_of(&text[start..end])
-}
-
-/// Returns the template of a whole value.
-fn template_of(text: &[u8]) -> Vec<u8> {
-    let runs = text.chunk_by(|a, b| is_word_byte(*a) == is_word_byte(*b));
-    let in_template = runs.flat_map(|run| match run {
-        _ if !has_digit(run) => run,
-        _ if run.iter().all(u8::is_ascii_digit) => b"0",
-        _ => b"1",
-    });
-    in_template.copied().collect()
-}
-
-/// Returns runs of word bytes, of which a variable contains one if the text overlaps it.
+/// Returns runs of word bytes, of which a variable or an id contains one if the text overlaps it.
 fn runs_in_variables<'a>(text: &RequiredText<'a>) -> Vec<&'a [u8]> {
     let runs = || text.text().as_bytes().split(|byte| !is_word_byte(*byte));
     if let Some(variable) = runs().filter(|run| has_digit(run)).max_by_key(|run| run.len()) {
@@ -199,6 +210,7 @@ fn runs_in_variables<'a>(text: &RequiredText<'a>) -> Vec<&'a [u8]> {
     let open_end = if ends_word { None } else { runs().next_back() };
     let ends = [open_start, open_end];
     let mut open: Vec<_> = ends.into_iter().flatten().filter(|run| !run.is_empty()).collect();
+    open.extend(runs().filter(|run| may_be_word_of_id(run)));
     open.dedup();
     open
 }

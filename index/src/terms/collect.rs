@@ -12,7 +12,8 @@ use vigil_query::words::{without_trailing_zeros, words};
 use super::seen::{Recent, Seen};
 use super::{
     FEW_WORDS, FILTER_TERM, NumberRun, Shape, ShortTerm, Tokens, WORD_BYTES_MAX, bucket_term, cut, field_hash,
-    field_number_hash, filter, has_field_words, id_hash, is_number, shape, term_hash, trigrams, word_hash,
+    field_number_hash, filter, has_field_words, id_hash, is_number, is_short_group, shape, term_hash, trigrams,
+    word_hash,
 };
 
 /// Distinguishes a line from every field; see [`TermCollector::is_new`].
@@ -297,7 +298,15 @@ impl TermCollector {
                 self.add_hash(hash);
             }
         }
-        new[..count].iter().for_each(|n| self.add_word(tokens.get(*n)));
+        for &n in &new[..count] {
+            let word = tokens.get(n);
+            if tokens.is_between_hyphens(n) && is_short_group(word) {
+                self.shapes |= 1 << Shape::Hex as u8;
+                self.add_short(ShortTerm::SHORT_GROUPS);
+            } else {
+                self.add_word(word);
+            }
+        }
         self.new_words = new;
     }
 

@@ -12,7 +12,7 @@
 //!
 //! *Hashed* terms can only be looked up whole:
 //!
-//! - numbers and random-looking words, long ones twice;
+//! - numbers and random-looking words, long ones twice, but not the [short groups](is_short_group) of UUIDs;
 //! - per field, that it contains a given short number;
 //! - in runs of short numbers (addresses, dates), each three consecutive numbers from the second one on, because a
 //!   single number occurs everywhere.
@@ -111,6 +111,9 @@ impl ShortTerm {
     /// Matches every trigram; used for bodies that have too many. No hash of [`TRIGRAM_BITS`] bits collides with it.
     pub(crate) const MANY_TRIGRAMS: ShortTerm = ShortTerm([kind::TRIGRAM, 0xff, 0xff, 0xff]);
 
+    /// Matches every [short group](is_short_group); used for bodies in which one stands between hyphens.
+    pub(crate) const SHORT_GROUPS: ShortTerm = ShortTerm([kind::MARKER, 0, 1, 0]);
+
     /// Term for a non-empty field.
     pub(crate) fn present(field: u64) -> ShortTerm {
         ShortTerm::hashed(kind::PRESENT, field, FIELD_BITS)
@@ -136,6 +139,12 @@ pub(crate) fn word_hash(word: &[u8]) -> u64 {
 /// mostly the bodies whose filters err.
 pub(crate) fn id_hash(word: &[u8]) -> Option<u64> {
     (word.len() >= ID_BYTES_MIN).then(|| term_hash(5, word))
+}
+
+/// Whether a word looks like one of the three groups in the middle of a UUID, and is no number. They would be most of a UUID's
+/// terms, although its first and last group suffice to find it.
+pub(crate) fn is_short_group(word: &[u8]) -> bool {
+    word.len() == 4 && shape(word) == Some(Shape::Hex)
 }
 
 /// Returns the hashed term of a short number in a field.

@@ -45,6 +45,13 @@ impl Tokens {
         &self.folded[self.edges[2 * n] as usize..self.edges[2 * n + 1] as usize]
     }
 
+    /// Whether the word at index `n` is known to stand between two hyphens.
+    #[inline]
+    pub(crate) fn is_between_hyphens(&self, n: usize) -> bool {
+        let [start, end] = [2 * n, 2 * n + 1].map(|edge| self.edges[edge] as usize);
+        self.folded[..start].last() == Some(&b'-') && self.folded[end] == b'-'
+    }
+
     /// Returns the bytes of each word of at most 15 as a number, first in the lowest byte. No word contains a zero byte, so
     /// different words have different keys.
     #[inline]

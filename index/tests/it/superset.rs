@@ -299,6 +299,24 @@ fn the_many_words_of_a_field_are_listed_once() {
 }
 
 #[test]
+fn a_uuid_is_found_by_each_of_its_parts_and_has_two_hashed_terms() {
+    let uuid = "4ea34ce8-a8d6-428f-97d2-d47d605852fe";
+    let records = with_words([format!("req-{uuid} a8d6")].into_iter());
+    let held = Held::of(&records);
+    let admits = |text: &str| held.admits(&Filter::any(FieldTest::Phrase(text.to_owned())));
+    assert!(uuid.split('-').chain([uuid, "a8d6-428f"]).all(admits));
+    assert!(!admits(&uuid.replace("4ea", "5ea")) && !admits(&uuid.replace("2fe", "2ff")));
+
+    let mut collector = TermCollector::default();
+    collector.add(records.iter().flatten());
+    assert_eq!(collector.take_apart().1.len(), 2);
+    assert!(
+        !Held::of(&with_words(["fe80::a8d6".to_owned()].into_iter()))
+            .admits(&Filter::any(FieldTest::Phrase("a8d7".to_owned())))
+    );
+}
+
+#[test]
 fn a_collector_starts_each_body_afresh() {
     let mut collector = TermCollector::default();
     let records = with_words((0..3).map(id).chain(["web 7".to_owned()]));

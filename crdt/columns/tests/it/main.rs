@@ -46,6 +46,7 @@ fn fields() -> Vec<(&'static str, BoxedStrategy<Encoded>)> {
         ("nearly an address", texts("10\\.0\\.0\\.[0-9]{1,2}")),
         ("nearly hex", texts("[0-9a-g]{8}")),
         ("message", texts("(failed |größe|[0-9]{1,20}|web[0-9]|[ .:_]|x{30}|错误){12,24}")),
+        ("with ids", texts("( [0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}| a1{15}| [0-9a-f]{15,66}|[-x7]| took){2,9}")),
         ("steps", (0..900_i64).prop_map(|n| encoded(Value::Int(n * 1_000 - 7))).boxed()),
         ("decimals", (-9_000..9_000).prop_map(|n| encoded(Value::Float(f64::from(n) / 100.0))).boxed()),
     ]
@@ -203,6 +204,24 @@ fn a_column_is_read_without_the_others() {
         columns.named("message").next().expect("the records are valid").templates().expect("the records are valid");
     assert_eq!(message.distinct().expect("the records are valid").joined(), "request 0 of 1 took a very long time");
     assert!(columns.bytes_loaded() < 500, "{}", columns.bytes_loaded());
+}
+
+#[test]
+fn an_id_within_texts_takes_sixteen_bytes_once() {
+    let size = |with_id: bool| {
+        let records = build(2_000, |n, builder| {
+            let bits = (n as u128 / 4 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
+            let digits = format!("1{:031x}", bits >> 4);
+            let id = [0..8, 8..12, 12..16, 16..20, 20..32].map(|group| &digits[group]).join("-");
+            let id = if with_id { &id } else { "none" };
+            builder.push("message", Value::Str(&format!("[req-{id}] step {n} has been done")));
+        });
+        let columns = open(&records);
+        let templates = columns.named("message").next().and_then(|it| it.templates()).expect("they are long");
+        assert_eq!(templates.distinct().map(vigil_columns::Texts::len), Ok(1));
+        encode_summarized(&records).expect("the records are valid").concat().len()
+    };
+    assert!(size(true) - size(false) < 500 * 16 + 2_000, "{} and {}", size(true), size(false));
 }
 
 #[test]

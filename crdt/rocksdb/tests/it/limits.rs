@@ -18,7 +18,7 @@ fn refusal(dir: &std::path::Path) -> StoreError {
 fn a_newer_format_is_refused_unopened() {
     let dir = directory();
     drop(open(dir.path()));
-    fs::write(dir.path().join("FORMAT"), "vigil store 10\n").expect("writable");
+    fs::write(dir.path().join("FORMAT"), "vigil store 11\n").expect("writable");
     let listing = || {
         let mut files: Vec<_> = fs::read_dir(dir.path())
             .expect("readable")
@@ -30,10 +30,10 @@ fn a_newer_format_is_refused_unopened() {
     };
     let before = listing();
     let error = refusal(dir.path());
-    assert!(matches!(error, StoreError::Newer { found: 10, known: 9 }), "{error}");
+    assert!(matches!(error, StoreError::Newer { found: 11, known: 10 }), "{error}");
     assert_eq!(
         error.to_string(),
-        "the store has format 10, this program knows up to 9; use the newer vigil that wrote it"
+        "the store has format 11, this program knows up to 10; use the newer vigil that wrote it"
     );
     assert_eq!(listing(), before);
 }
@@ -117,7 +117,7 @@ fn a_directory_of_format_1_is_carried_over() {
     fs::write(dir.path().join("FORMAT"), "vigil store 1\n").expect("writable");
     for _ in 0..2 {
         let store = open(dir.path());
-        assert_eq!(fs::read_to_string(dir.path().join("FORMAT")).expect("readable"), "vigil store 9\n");
+        assert_eq!(fs::read_to_string(dir.path().join("FORMAT")).expect("readable"), "vigil store 10\n");
         assert_eq!(store.recovered().cut, []);
         assert_eq!(store.log_heads()[0].cluster, vigil_crdt::testing::CLUSTER);
         holds(&store, &blocks);
@@ -139,7 +139,7 @@ fn a_directory_of_format_2_is_carried_over() {
     fs::write(dir.path().join("FORMAT"), "vigil store 2\n").expect("writable");
     for _ in 0..2 {
         let store = open(dir.path());
-        assert_eq!(fs::read_to_string(dir.path().join("FORMAT")).expect("readable"), "vigil store 9\n");
+        assert_eq!(fs::read_to_string(dir.path().join("FORMAT")).expect("readable"), "vigil store 10\n");
         assert_eq!(store.recovered().cut, []);
         assert_eq!(store.dropped(), []);
         holds(&store, &blocks);
@@ -149,8 +149,8 @@ fn a_directory_of_format_2_is_carried_over() {
     let store = open(dir.path());
     assert_eq!((store.dropped().len(), store.stats().blocks, store.stats().records), (1, 5, 300));
     drop(store);
-    fs::write(dir.path().join("FORMAT"), "vigil store 10\n").expect("writable");
-    assert!(matches!(refusal(dir.path()), StoreError::Newer { found: 10, known: 9 }));
+    fs::write(dir.path().join("FORMAT"), "vigil store 11\n").expect("writable");
+    assert!(matches!(refusal(dir.path()), StoreError::Newer { found: 11, known: 10 }));
 }
 
 /// A directory is not upgraded while another process uses it.

@@ -16,11 +16,14 @@ use crate::superset::{piece_of, tests_of};
 
 /// Parts of texts. Joined without separators, they also form variables that start or end with letters.
 #[rustfmt::skip]
-const PARTS: [&str; 44] = [
+const PARTS: [&str; 52] = [
     "0", "1", "7", "10", "42", "0.5", "5.00", "-5", "web3", "3rd", "a1f", "x_9", "k8s",
     "web", "Web", "err", "error", "k", "i", "ok", "_", "f", "true", "t",
     "\u{212a}", "İ", "ſ", "é", "e\u{301}", "\u{301}", "größe", "Σ", "日本", "错误", "٣",
     " ", " ", " ", " ", ".", "-", ": ", "/", "=",
+    // Whole ids, and the halves of one.
+    " 4ea31ce8-dead-4281-97d2-d47d605852fe ", "-13345678-1234-face-beef-abcdefabcdef", " 2674422ce7561872 ", "a94d96af89eef103",
+    " 0ddba110-5eed-", "4bad-8bad-0123456789ab ", "dead", "4281",
 ];
 
 /// Stores the texts, each `repeats` times, in a column that uses templates.
@@ -105,6 +108,8 @@ fn every_part_of_a_difficult_text_is_found_as_in_the_record() {
         "错误500x日",
         "_1 _ a_",
         "a/1.22.x3 b/4",
+        "r-1ea34ce8-dead-4281-97d2-abcdefabcdef.1",
+        "é2974422ce7504872: 5",
     ] {
         let layouts = stored(&[text.to_owned()], 1);
         let parts = |form: &String| {
@@ -134,7 +139,7 @@ proptest! {
     fn needles_cut_from_texts_are_found_as_in_the_records(
         texts in vec(text(), 1..6),
         repeats in 1usize..3,
-        cuts in prop::array::uniform2((any::<Index>(), any::<Index>(), any::<Index>(), 1usize..9)),
+        cuts in prop::array::uniform2((any::<Index>(), any::<Index>(), any::<Index>(), prop_oneof![3 => 1usize..9, 1 => 9usize..60])),
     ) {
         // Texts that share a template differ in some variables and agree in others.
         let siblings = |text: &String| [text.clone(), text.replace('1', "86"), text.replace(['3', '5'], "2")];
@@ -165,7 +170,7 @@ proptest! {
     fn patterns_cut_from_texts_extract_the_same_as_from_the_records(
         parts in vec((text(), prop::sample::select(vec![" ", "=", "\"", "=\"", "`"])), 1..5),
         start in any::<Index>(),
-        lengths in prop::array::uniform5(0usize..5),
+        lengths in prop::array::uniform5(prop_oneof![4 => 0usize..5, 1 => 5usize..24]),
     ) {
         let text: String = parts.iter().flat_map(|(text, sign)| [text.as_str(), *sign]).collect();
         // The same template with other variables, before the text that the pattern is cut from.
@@ -195,5 +200,17 @@ fn templates_are_not_loaded_for_a_word_that_they_lack() {
         let query = vigil_query::Query { filter, ..super::parse("* | stats count()") };
         let stats = layouts.columns[1].ask(&query, 1, None).expect("no cursor").stats;
         assert_eq!((stats.rows_matched == 1, stats.bytes_read > 4_000), (is_there, is_there), "{word}");
+    }
+}
+
+#[test]
+fn templates_are_not_loaded_for_an_id_that_no_text_has() {
+    let id = "req-4ea34ce8-a8d6-4281-97d2-d47d605852fe";
+    let layouts = stored(&[format!("[{id}] done"), format!("[{}] done", id.to_uppercase().replace("52", "77"))], 1);
+    for (needle, is_there) in [(id.to_owned(), true), (id.replace("52", "77"), true), (id.replace("52", "88"), false)] {
+        let filter = Filter::field("message", FieldTest::Phrase(needle.clone()));
+        let query = vigil_query::Query { filter, ..super::parse("* | stats count()") };
+        let stats = layouts.columns[1].ask(&query, 1, None).expect("no cursor").stats;
+        assert_eq!((stats.rows_matched == 1, stats.bytes_read > 4_000), (is_there, is_there), "{needle}");
     }
 }
