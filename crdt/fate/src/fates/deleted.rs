@@ -258,7 +258,8 @@ impl Judge<'_> {
     fn deletions_of(&self, member: &NodeId, facts: &Facts) -> Deletions {
         let keeps_copies = self.policy_of(member).is_none_or(|policy| policy.keeps_copies(self.class));
         let has_expired = facts.is_marked || self.is_past_age_on(member, facts.aged_from);
-        if *member != self.log.node && keeps_copies && !has_expired { Deletions::Revocable } else { Deletions::Final }
+        let may_want = !has_expired || self.may_protect(member, facts);
+        if *member != self.log.node && keeps_copies && may_want { Deletions::Revocable } else { Deletions::Final }
     }
 
     /// An event has expired on a member once its author's rule or the member's own rule says so, even if the next
