@@ -12,7 +12,7 @@ use vigil_model::ranges::{self, Ranges};
 use vigil_model::{BlockRef, Class, ClassSet, LogId, NodeId, Timestamp};
 use vigil_node::Node;
 
-use crate::bodies::{Bodies, BodyInfo, floor, has_body_from, may_list_body};
+use crate::bodies::{Bodies, BodyInfo, floor, has_body_from, listed, may_list_body};
 use crate::legal_holds::LegalHolds;
 use crate::numberings::{NUMBERING_TIME_MAX, Numberings};
 use crate::rules::Rules;
@@ -165,8 +165,15 @@ impl<'a> ColdView<'a> {
                 let has_headers = objects().all(|object| object.until <= blocks);
                 let life = if has_headers { lifetimes.by_archive_keep(class) } else { lifetimes.of_objects(class) };
                 let Some(life) = life else { continue };
-                let due = objects().take_while(|object| self.is_due(object, life, holds));
-                marks.extend(due.map(|object| object.until).max().map(|until| (log, class, until)));
+                let mut until = 0;
+                for object in objects().take_while(|object| self.is_due(object, life, holds)) {
+                    // The mark also ends the bodies between the objects, which only peers hold.
+                    if self.may_be_held(&log, class, until..object.from, holds) {
+                        break;
+                    }
+                    until = until.max(object.until);
+                }
+                marks.extend((until > 0).then_some((log, class, until)));
             }
         }
         marks.sort_unstable();
@@ -189,6 +196,14 @@ impl<'a> ColdView<'a> {
             }
         }
         marks
+    }
+
+    /// Whether a legal hold may cover an unexpired body within `seqs`, judging by its header.
+    fn may_be_held(&self, log: &LogId, class: Class, seqs: Range<u64>, holds: &LegalHolds) -> bool {
+        let Some(head) = self.store.log_head(log).filter(|_| !seqs.is_empty()) else { return false };
+        let unexpired = ranges::subtract(std::slice::from_ref(&seqs), &self.control.expired(log, class));
+        let mut bodies = unexpired.into_iter().flat_map(|seqs| listed(self.store, &head, class, seqs));
+        bodies.any(|body| holds.may_keep(class, body.first, body.last))
     }
 
     fn is_due(&self, object: &ColdObject, life: Duration, holds: &LegalHolds) -> bool {
