@@ -14,7 +14,7 @@ pub struct Landmark {
     /// The word bytes at its start, which may be the end of a variable.
     lead: Vec<u8>,
     /// Finds the template of what lies between the word bytes at its ends. That is the same within any text.
-    core: Finder<'static>,
+    core: Box<Finder<'static>>,
     /// The word bytes at its end.
     tail: Vec<u8>,
 }
@@ -35,7 +35,7 @@ impl Landmark {
     fn of_part(literal: &[u8]) -> Option<Landmark> {
         let start = literal.iter().position(|byte| !is_word_byte(*byte))?;
         let end = literal.iter().rposition(|byte| !is_word_byte(*byte))? + 1;
-        let core = Finder::new(&template_of(&literal[start..end], Splitting::Variables)).into_owned();
+        let core = Box::new(Finder::new(&template_of(&literal[start..end], Splitting::Variables)).into_owned());
         Some(Landmark { lead: literal[..start].to_vec(), core, tail: literal[end..].to_vec() })
     }
 
