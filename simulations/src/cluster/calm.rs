@@ -42,7 +42,9 @@ impl Cluster<'_> {
         for site in 0..self.sites.len() {
             self.sites[site].conditions.clear();
             self.sites[site].apply_conditions();
-            self.sites[site].skew_ns = 0;
+            if std::mem::take(&mut self.sites[site].skew_ns) != 0 {
+                self.sites[site].clock_set_ns = Some(self.now_ns);
+            }
             if self.sites[site].trust == Trust::ClonedNode {
                 self.retire(site);
             }
